@@ -329,7 +329,7 @@ def test_only_a_currency_with_a_rate_can_be_chosen(alice: Client) -> None:
 
 @pytest.mark.slow
 def test_one_page_has_all_settings_and_its_currency_is_the_cellars(alice: Client) -> None:
-    for path in ("/account/notifications", "/cellar/settings"):
+    for path in ("/cellar/settings", "/account/notifications"):
         page = alice.get(path).text
         assert [page.count('id="id_currency"'), page.count('name="drink_reminder"')] == [1, 1]
     post(alice, "/account/notifications/reader", time_zone="Europe/Paris", currency="EUR")

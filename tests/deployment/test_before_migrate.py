@@ -120,7 +120,7 @@ def test_a_web_server_logs_the_cause_of_an_outage_once_and_its_end_once(
         raise OperationalError("Connection refused")
 
     with monkeypatch.context() as patch:
-        patch.setattr("pricing.search.query.find", refuse)
+        patch.setattr("pricing.search.results.find", refuse)
         assert [Client().get("/wines").status_code for _ in range(3)] == [503, 503, 503]
         assert outages(caplog) == ["unavailable"]
     assert Client().get("/wines").status_code == 200

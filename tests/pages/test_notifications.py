@@ -276,9 +276,10 @@ def test_the_feeds_address_is_shown_once_made_anew_and_closed(as_alice: Client) 
 def test_the_settings_cost_a_bounded_number_of_queries(alice: User, as_alice: Client) -> None:
     for number in range(5):
         services.send_test(channel=channel(alice, str(number)), now=NOW)
+    as_alice.get("/cellar")
     with CaptureQueriesContext(connection) as queries:
         page = text(as_alice, SETTINGS)
-    assert len(queries) <= 8
+    assert len(queries) <= 8 + 4  # the cellar, its members, their names and its link
     assert "You have the maximum number of channels" in page
 
 

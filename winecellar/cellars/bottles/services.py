@@ -47,10 +47,15 @@ def get_or_create_cellar(*, user_id: int, now: datetime, currency: str = "") -> 
     """
     defaults = {"owner_id": user_id, "created_at": now, "currency": currency or shown_currency()}
     cellar, _ = select_cellar(user_id).get_or_create(defaults=defaults)
+    follow_owners_currency(cellar=cellar, user_id=user_id, currency=currency)
+    return cellar
+
+
+def follow_owners_currency(*, cellar: Cellar, user_id: int, currency: str) -> None:
+    """Gives a cellar the currency that this user has chosen, if they own it."""
     if currency and cellar.currency != currency and cellar.owner_id == user_id:
         cellar.currency = currency
         cellar.save(update_fields=["currency"])
-    return cellar
 
 
 def update_cellar(*, cellar: Cellar, currency: str, **settings: bool) -> None:

@@ -4,11 +4,11 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django import template
-from django.utils import timezone
 
-from winecellar.cellars.bottles.services import get_or_create_cellar
+from winecellar.cellars.bottles.services import follow_owners_currency
 from winecellar.cellars.household.selectors import load_household
 from winecellar.cellars.json_link.services import find_link
+from winecellar.cellars.user_cellars import find_cellar
 from winecellar.cellars.views.settings import make_cellar_form
 from winecellar.config.published_key import is_local
 
@@ -19,7 +19,10 @@ register = template.Library()
 def cellar_settings(context: template.Context) -> dict[str, Any]:
     """The page can have a bound `cellar_form`, or a `new_link`."""
     user = context["user"]
-    cellar = get_or_create_cellar(user_id=user.pk, now=timezone.now(), currency=user.currency)
+    cellar = find_cellar(user.pk)
+    if cellar is None:
+        return {"cellar": None}
+    follow_owners_currency(cellar=cellar, user_id=user.pk, currency=user.currency)
     household = load_household(cellar, user_id=user.pk)
     new_link = context.get("new_link") or ""
     return {
