@@ -35,7 +35,7 @@ def visitor() -> Client:
 def test_an_unavailable_database_gives_a_503_with_retry_after(
     visitor: Client, monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
-    monkeypatch.setattr("pricing.search.results.find", raising(error))
+    monkeypatch.setattr("pricing.views.WineFilterForm", raising(error))
     response = visitor.get("/wines")
     assert response.status_code == 503
     assert int(response["Retry-After"]) > 0
@@ -66,7 +66,7 @@ def test_a_connection_that_may_not_write_is_replaced_since_a_new_one_may_reach_t
 def test_an_error_gets_our_own_page_without_its_text(
     visitor: Client, monkeypatch: pytest.MonkeyPatch, error: Exception, status: int, heading: str
 ) -> None:
-    monkeypatch.setattr("pricing.search.results.find", raising(error))
+    monkeypatch.setattr("pricing.views.WineFilterForm", raising(error))
     response = visitor.get("/wines")
     assert response.status_code == status
     seen = Page(response.content.decode())
