@@ -185,7 +185,9 @@ def test_a_status_or_a_date_says_which_bottles_are_drunk_ordered_or_wanted():
         ("Musar", 2, 0),
         ("Tondonia", 0, 6),
     ]
-    assert [tuple(each.entry) for each in parsed.consumed] == [(1, date(2024, 12, 31), "drunk", 96, "New Year", False)]
+    assert [tuple(each.entry) for each in parsed.consumed] == [
+        (1, date(2024, 12, 31), "drunk", 96, "New Year", False, None, False)
+    ]
     assert [wish.name for wish in parsed.wishes] == ["Rayas"]
 
 

@@ -29,7 +29,7 @@ from winecellar.cellars.wine_page import alert_forms
 from winecellar.cellars.wine_page.actions import link_actions
 from winecellar.cellars.wine_page.bottlings import find_nearest_for_sale, fold
 from winecellar.cellars.wine_page.shop_prices import describe_shop_prices
-from winecellar.cellars.wine_page.subject import PageSubject, open_listed, open_own
+from winecellar.cellars.wine_page.subject import WineSubject, open_listed, open_own
 
 NOTES_PER_PAGE = 50
 
@@ -38,7 +38,7 @@ NOTES_PER_PAGE = 50
 class WinePage:
     """A wine, and the form for a new alert."""
 
-    subject: PageSubject
+    subject: WineSubject
     form: WineAlertForm
 
 
@@ -86,7 +86,7 @@ def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
     return WinePage(subject, alert_forms.read_form(request, subject.prices, any_vintage=False))
 
 
-def _open_row(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> PageSubject:
+def _open_row(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> WineSubject:
     return open_own(find_my_wine(cellar, kind, pk), (kind, pk), cellar, shopper=_shopper(request), now=timezone.now())
 
 
@@ -105,7 +105,7 @@ def _respond(request: HttpRequest, page: WinePage) -> HttpResponse:
     return render_wine_page(request, page)
 
 
-def _save_alert(request: HttpRequest, subject: PageSubject, wanted: AlertRequest) -> HttpResponse:
+def _save_alert(request: HttpRequest, subject: WineSubject, wanted: AlertRequest) -> HttpResponse:
     """Leads to the new alert, or to an equal one. Raises AlertRefusedError."""
     user = signed_in_user(request)
     try:
@@ -121,7 +121,7 @@ def _show_duplicate(request: HttpRequest, error: DuplicateAlertError) -> HttpRes
     return redirect("alert", pk=error.alert.pk)
 
 
-def _list_alerts(request: HttpRequest, subject: PageSubject) -> list[AlertCard]:
+def _list_alerts(request: HttpRequest, subject: WineSubject) -> list[AlertCard]:
     return alert_forms.list_alerts(
         user_id=request.user.pk, subject=subject, confirmed=is_confirmed(request), now=timezone.now()
     )

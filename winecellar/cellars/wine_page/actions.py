@@ -10,7 +10,7 @@ from pricing.models import Wine
 from winecellar.cellars.matching.candidates import BottleLabel
 from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.photos.label_details import LabelDetails
-from winecellar.cellars.wine_page.subject import PageSubject
+from winecellar.cellars.wine_page.subject import WineSubject
 
 
 class WineActions(NamedTuple):
@@ -19,7 +19,7 @@ class WineActions(NamedTuple):
     note: str
 
 
-def link_actions(subject: PageSubject) -> WineActions:
+def link_actions(subject: WineSubject) -> WineActions:
     """Without a bottle in stock, the wine was drunk elsewhere, which is a note."""
     note = _link_note(subject)
     in_stock = next((bottle for bottle in subject.bottles if bottle.quantity), None)
@@ -27,14 +27,14 @@ def link_actions(subject: PageSubject) -> WineActions:
     return WineActions(_link_add(subject), drink, note)
 
 
-def _link_note(subject: PageSubject) -> str:
+def _link_note(subject: WineSubject) -> str:
     vintage = subject.opened.vintage_label
     if subject.record:
         return reverse("my-wine-note", args=subject.record.wine.anchor, query={"vintage": vintage})
     return note_url(subject.wine, vintage)
 
 
-def _link_add(subject: PageSubject) -> str:
+def _link_add(subject: WineSubject) -> str:
     bottling = {"vintage": subject.opened.vintage_label, "size": str(subject.opened.size_ml)}
     if subject.record:
         return reverse("my-wine-add", args=subject.record.wine.anchor, query=bottling)

@@ -25,7 +25,7 @@ from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.selectors import WinePrices
 from winecellar.cellars.matching.candidates import BottleLabel
 from winecellar.cellars.my_wines.wine_alerts import search_for
-from winecellar.cellars.wine_page.subject import PageSubject
+from winecellar.cellars.wine_page.subject import WineSubject
 
 FILLED_IN_BY = frozenset({"target", "kind", "currency"})  # an address with one of these parameters fills in the form
 
@@ -49,7 +49,7 @@ def read_form(request: HttpRequest, prices: WinePrices | None, *, any_vintage: b
     return AlertForm(data, initial=initial, today=today, merchants=prices.merchant_names, visitor=is_visitor)
 
 
-def create_alert(*, user: AbstractBaseUser, subject: PageSubject, wanted: AlertRequest, now: datetime) -> Alert:
+def create_alert(*, user: AbstractBaseUser, subject: WineSubject, wanted: AlertRequest, now: datetime) -> Alert:
     """Raises AlertRefusedError, or DuplicateAlertError."""
     wine = subject.listed or (_find_other_vintage(subject) if wanted.any_vintage else None)
     if wine is None:
@@ -58,7 +58,7 @@ def create_alert(*, user: AbstractBaseUser, subject: PageSubject, wanted: AlertR
     return services.create_alert(user=user, wine=wine, alert_request=wanted, now=now)
 
 
-def list_alerts(*, user_id: int | None, subject: PageSubject, confirmed: bool, now: datetime) -> list[AlertCard]:
+def list_alerts(*, user_id: int | None, subject: WineSubject, confirmed: bool, now: datetime) -> list[AlertCard]:
     """Returns the reader's alerts that watch the open bottling, or will once a shop lists it."""
     if subject.listed:
         return list_alerts_on_wine(user_id=user_id, wine=subject.listed, confirmed=confirmed, now=now)
@@ -83,7 +83,7 @@ def is_for_any_vintage(alert: Alert) -> bool:
     return wish.vintage is None if wish else alert.any_vintage
 
 
-def _find_other_vintage(subject: PageSubject) -> Wine | None:
+def _find_other_vintage(subject: WineSubject) -> Wine | None:
     """Returns a listed wine of the open size, since an alert for any vintage keeps to its wine's size."""
     relative = subject.relative
     return relative if relative and relative.size_ml == subject.opened.size_ml and not relative.retired_at else None

@@ -17,7 +17,7 @@ MAX_UNFOLDED = 8
 
 
 @dataclass(eq=False)
-class Bottling:
+class ShownBottling:
     """One vintage of a wine in one size. Only a `listed` one has a price. `bottles` include finished ones.
 
     `has_namesake`: the catalogue has another wine for this vintage and size, with offers of its own.
@@ -63,17 +63,17 @@ class Bottling:
 
 def join_bottlings(
     listed: Sequence[ListedWine], bottles: Sequence[Bottle] = (), notes: Sequence[WineNote] = ()
-) -> list[Bottling]:
+) -> list[ShownBottling]:
     """Returns each vintage and size once: the newest vintage first, and its standard bottle before other sizes."""
-    of_wine = {row.wine.pk: Bottling(row.wine.vintage_label, row.wine.size_ml, row) for row in listed}
-    by_key: dict[tuple[str, int], Bottling] = {}
+    of_wine = {row.wine.pk: ShownBottling(row.wine.vintage_label, row.wine.size_ml, row) for row in listed}
+    by_key: dict[tuple[str, int], ShownBottling] = {}
     for bottling in of_wine.values():
         first = by_key.setdefault(bottling.key, bottling)
         if first is not bottling:
             first.has_namesake = bottling.has_namesake = True
 
-    def find_or_add(vintage_label: str, size_ml: int) -> Bottling:
-        return by_key.setdefault((vintage_label, size_ml), Bottling(vintage_label, size_ml))
+    def find_or_add(vintage_label: str, size_ml: int) -> ShownBottling:
+        return by_key.setdefault((vintage_label, size_ml), ShownBottling(vintage_label, size_ml))
 
     for bottle in bottles:
         linked = of_wine.get(bottle.wine_id or "")
@@ -91,31 +91,31 @@ def join_bottlings(
     return sorted([*of_wine.values(), *unlisted], key=_newest_first)
 
 
-def _agrees(bottle: Bottle, linked: Bottling) -> bool:
+def _agrees(bottle: Bottle, linked: ShownBottling) -> bool:
     """A bottle may be linked to another size or year, whose price is not its own."""
     return bottle.size_ml == linked.size_ml and (not bottle.vintage_label or bottle.vintage == linked.year)
 
 
-def _newest_first(bottling: Bottling) -> tuple[int, bool, bool, int]:
+def _newest_first(bottling: ShownBottling) -> tuple[int, bool, bool, int]:
     return -(bottling.year or 0), not bottling.vintage_label, bottling.size_ml != BOTTLE_ML, bottling.size_ml
 
 
-def rank_by_interest(bottling: Bottling) -> tuple[bool, bool, bool]:
+def rank_by_interest(bottling: ShownBottling) -> tuple[bool, bool, bool]:
     """Puts first what the household has, then what it can buy, and of each the standard bottles."""
     return not bottling.quantity, not bottling.has_price, bottling.size_ml != BOTTLE_ML
 
 
-def fold(bottlings: Sequence[Bottling], opened: Bottling) -> tuple[list[Bottling], list[Bottling]]:
+def fold(bottlings: Sequence[ShownBottling], opened: ShownBottling) -> tuple[list[ShownBottling], list[ShownBottling]]:
     """Returns the bottlings that a page shows at once, and the rest. Both keep their order."""
     ranked = sorted(bottlings, key=lambda bottling: (bottling is not opened, rank_by_interest(bottling)))
     shown = set(ranked[:MAX_UNFOLDED])
     return [each for each in bottlings if each in shown], [each for each in bottlings if each not in shown]
 
 
-def find_nearest_for_sale(bottlings: Sequence[Bottling], opened: Bottling) -> Bottling | None:
+def find_nearest_for_sale(bottlings: Sequence[ShownBottling], opened: ShownBottling) -> ShownBottling | None:
     """Prefers another size of the same vintage, and then the nearest year in the same size."""
 
-    def distance(other: Bottling) -> tuple[bool, bool, int]:
+    def distance(other: ShownBottling) -> tuple[bool, bool, int]:
         years = abs((other.year or 0) - opened.year) if opened.year else 0
         return other.vintage_label != opened.vintage_label, other.size_ml != opened.size_ml, years
 

@@ -25,13 +25,13 @@ from pricing.offers.price_steps import PriceStep, price_at
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import WinePrices
 from pricing.times import WEEK
-from winecellar.cellars.wine_page.subject import PageSubject
+from winecellar.cellars.wine_page.subject import WineSubject
 
 TABLE_LENGTH = 100  # rows of the table below the chart
 
 
 def describe_shop_prices(
-    subject: PageSubject, form: WineAlertForm, my_alerts: Sequence[AlertCard], *, range_key: str
+    subject: WineSubject, form: WineAlertForm, my_alerts: Sequence[AlertCard], *, range_key: str
 ) -> dict[str, Any]:
     """Returns this part of the template's context. A bottling that is not listed has no prices, and no picture."""
     wine, prices = subject.wine, subject.prices

@@ -20,7 +20,7 @@ from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
 from winecellar.cellars.my_wines.own_names import Row
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.notes.selectors import WineNote
-from winecellar.cellars.wine_page.bottlings import Bottling, join_bottlings, rank_by_interest
+from winecellar.cellars.wine_page.bottlings import ShownBottling, join_bottlings, rank_by_interest
 
 READ_FACTS = "SELECT colour, country, region, grapes FROM cellars_rowfacts WHERE id = %s"
 
@@ -34,14 +34,14 @@ class OwnFacts(NamedTuple):
 
 
 @dataclass(frozen=True)
-class PageSubject:
+class WineSubject:
     """`prices` are those of the `opened` bottling, if it is listed.
 
     `record` is None for a visitor, and for a wine that the reader's household has nothing of.
     """
 
-    bottlings: list[Bottling]
-    opened: Bottling
+    bottlings: list[ShownBottling]
+    opened: ShownBottling
     prices: WinePrices | None
     record: WineRecord | None
 
@@ -98,7 +98,7 @@ class PageSubject:
         return self.record.last_rating_of(self.opened.vintage_label) if self.record else None
 
 
-def open_listed(wine: Wine, cellar: Cellar | None, *, shopper: Shopper, now: datetime) -> PageSubject:
+def open_listed(wine: Wine, cellar: Cellar | None, *, shopper: Shopper, now: datetime) -> WineSubject:
     """Opens a wine of the catalogue. `cellar` is the reader's, if they have one."""
     record = _find_record(wine, cellar) if cellar else None
     family = record.wine.listed if record else members_of([wine.family_id])
@@ -111,7 +111,7 @@ def _find_record(wine: Wine, cellar: Cellar) -> WineRecord | None:
     return load_records(cellar, found)[0] if found else None
 
 
-def open_own(wine: MyWine, row: Row, cellar: Cellar, *, shopper: Shopper, now: datetime) -> PageSubject:
+def open_own(wine: MyWine, row: Row, cellar: Cellar, *, shopper: Shopper, now: datetime) -> WineSubject:
     """Opens a household's wine at the vintage and size of one of its bottles or notes."""
     (record,) = load_records(cellar, [wine])
     return _gather(wine.listed[:MAX_ON_PAGE], record, lambda each: each.has_row(*row), shopper, now)
@@ -120,10 +120,10 @@ def open_own(wine: MyWine, row: Row, cellar: Cellar, *, shopper: Shopper, now: d
 def _gather(
     family: Sequence[Wine],
     record: WineRecord | None,
-    is_wanted: Callable[[Bottling], bool],
+    is_wanted: Callable[[ShownBottling], bool],
     shopper: Shopper,
     now: datetime,
-) -> PageSubject:
+) -> WineSubject:
     """Opens the wanted bottling. A note without a vintage has none, and opens the most interesting one."""
     bottles = [*record.bottles, *record.finished] if record else []
     wines = _add_linked_wines(family, bottles)
@@ -133,7 +133,7 @@ def _gather(
     bottlings = join_bottlings(listed, bottles, record.notes if record else ())
     opened = next(filter(is_wanted, bottlings), None) or min(bottlings, key=rank_by_interest)
     prices = read_prices(opened.wine_id, offers, shopper, since=since, now=now) if opened.wine_id else None
-    return PageSubject(bottlings, opened, prices, record)
+    return WineSubject(bottlings, opened, prices, record)
 
 
 def _add_linked_wines(family: Sequence[Wine], bottles: Sequence[Bottle]) -> list[Wine]:
