@@ -54,6 +54,15 @@ def _no_other_host() -> Iterator[None]:
     assert not hosts, f"The test tried to reach {hosts}. Use a server on this machine."
 
 
+@pytest.fixture
+def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keeps a new minute from beginning between two pages that a test compares."""
+    from django.utils import timezone
+
+    now = timezone.now()
+    monkeypatch.setattr(timezone, "now", lambda: now)
+
+
 @pytest.fixture(scope="session", autouse=True)
 def _quick_to_begin() -> Iterator[None]:
     """Replaces a slow password hash, and a scan of all static files for each new test client."""

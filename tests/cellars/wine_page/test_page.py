@@ -26,6 +26,7 @@ def action(client, path, name):
     return unescape(re.search(rf'href="([^"]*)">{name}</a>', client.get(path).text)[1])
 
 
+@pytest.mark.usefixtures("stopped_clock")
 def test_the_addresses_of_a_wine_its_bottle_and_its_note_show_the_same_page(alice):
     sold("2015", "120.00", vintage=2015)
     held = bottle(sold("2016", "154.00"), quantity=3)
@@ -93,9 +94,8 @@ def test_a_bottles_page_leaves_other_vintages_and_other_notes_to_the_wines_page(
     assert f'href="{page_of(held)}"' in response.text
 
 
-def test_a_household_changes_nothing_in_what_others_get(alice, monkeypatch):
-    now = timezone.now()
-    monkeypatch.setattr(timezone, "now", lambda: now)
+@pytest.mark.usefixtures("stopped_clock")
+def test_a_household_changes_nothing_in_what_others_get(alice):
     montrose = sold("2016", "154.00")
     visitor, charlie = Client(), browser("charlie")
 
