@@ -23,6 +23,7 @@ from jobs.incidents.notifications import Change
 from jobs.incidents.rules import IncidentStep, find_cause, next_step
 from jobs.incidents.runbooks import all_alarms, default_title, released_name
 from jobs.lib.database import fetch_value
+from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.models import Incident
 
 log = structlog.get_logger(__name__)
@@ -39,7 +40,7 @@ def record(
 ) -> None:
     """Updates the incidents of the `checked` alarms. Does nothing while another process does it."""
     with transaction.atomic():
-        if not fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [EVALUATION_LOCK]):
+        if not fetch_value(f"SELECT pg_try_advisory_xact_lock(%s # {SCHEMA_KEY})", [EVALUATION_LOCK]):
             return
         evaluation = _Evaluation(conditions, now, opens_after, closes_after)
         evaluation.update(set(checked))
@@ -255,7 +256,7 @@ def add_downtime(downtime: Condition, *, now: datetime) -> None:
 
 def wait_for_evaluation() -> None:
     """Waits until no other process updates the incidents, and keeps them out until the transaction ends."""
-    fetch_value("SELECT pg_advisory_xact_lock(%s) IS NULL", [EVALUATION_LOCK])
+    fetch_value(f"SELECT pg_advisory_xact_lock(%s # {SCHEMA_KEY}) IS NULL", [EVALUATION_LOCK])
 
 
 def acknowledge(*, incident_id: int, by: str) -> bool:

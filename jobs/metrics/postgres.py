@@ -31,7 +31,7 @@ SELECT * FROM (
 """
 TABLES = """
 SELECT relname, n_live_tup, n_dead_tup
-FROM pg_stat_user_tables WHERE schemaname = current_schema() AND relname = ANY(%s::name[])
+FROM pg_stat_user_tables WHERE pg_table_is_visible(relid) AND relname = ANY(%s::name[])
 ORDER BY n_dead_tup DESC, relname
 """
 SERVER = """

@@ -16,6 +16,7 @@ from django.db import OperationalError
 
 from jobs.conf import settings
 from jobs.lib import database
+from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.models import PartitionCount, Sampler
 from jobs.queue.batches import IN_FLIGHT
 from jobs.subscriptions import load_routes
@@ -157,7 +158,7 @@ def _count_if_due(name: str, count: Callable[[], None]) -> bool:
 
 def _is_due() -> bool:
     """Returns False while another process counts, and soon after a slow count."""
-    if not database.fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [SAMPLER_LOCK]):
+    if not database.fetch_value(f"SELECT pg_try_advisory_xact_lock(%s # {SCHEMA_KEY})", [SAMPLER_LOCK]):
         return False
     too_soon = "SELECT 1 FROM jobs_sampler WHERE clock_timestamp() - counted_at < took / %s::float8"
     return not database.fetch_tuples(too_soon, [settings.COUNT_TIME_SHARE])

@@ -21,6 +21,7 @@ from psycopg.pq import ExecStatus
 
 from jobs.conf import settings
 from jobs.lib.database import Recovery, execute
+from jobs.lib.database.schemas import CHANNEL_SUFFIX
 from jobs.lib.database.sessions import connect_directly
 from jobs.queue import Partition
 
@@ -30,7 +31,7 @@ log = structlog.get_logger(__name__)
 CHANNEL = "jobs_ready"
 CANCELLATIONS = "jobs_cancelled"  # a channel whose payloads are event ids
 # Its commit does not wait for the disk, as nothing was written. A payload consists of digits, colons and commas.
-NOTIFY = f"NOTIFY {CHANNEL}, '{{payload}}'"
+NOTIFY = f"SELECT pg_notify('{CHANNEL}' || {CHANNEL_SUFFIX}, '{{payload}}')"
 MAX_PAYLOAD = 7_000  # the server takes 8,000 bytes
 QUIET_SECONDS = 0.1  # a notification is a lone one if the process had none for so long
 # The thread closes its connection when it was unused for so long. DROP DATABASE, as after tests, waits five seconds.
@@ -119,13 +120,13 @@ def notify_workers(partitions: Iterable[Partition]) -> None:
 
 def announce_cancellations(event_ids: Sequence[str]) -> None:
     """Tells workers at the commit to stop these effects. That is rare enough to be sent inside the transaction."""
-    execute("SELECT pg_notify(%s, event_id) FROM unnest(%s::text[]) AS event_id", [CANCELLATIONS, list(event_ids)])
+    execute(f"SELECT pg_notify('{CANCELLATIONS}' || {CHANNEL_SUFFIX}, unnest(%s::text[]))", [list(event_ids)])
 
 
 def _send(session: psycopg.Connection, partitions: Iterable[Partition]) -> None:
     for payload in _payloads(partitions):
         result = session.pgconn.exec_(NOTIFY.format(payload=payload).encode())  # a cursor would take twice as long
-        if result.status != ExecStatus.COMMAND_OK:
+        if result.status != ExecStatus.TUPLES_OK:
             raise psycopg.OperationalError(result.get_error_message())
 
 
@@ -145,7 +146,8 @@ class Listener(threading.Thread):
         while not self._closed.is_set():
             try:
                 with connect_directly() as session:
-                    session.execute(f"LISTEN {CHANNEL}; LISTEN {CANCELLATIONS}")
+                    [(suffix,)] = session.execute(f"SELECT {CHANNEL_SUFFIX}")
+                    session.execute(f"LISTEN {CHANNEL}{suffix}; LISTEN {CANCELLATIONS}{suffix}")
                     self.connected.set()
                     recovery.succeeded()
                     self._listen(session)
@@ -165,7 +167,7 @@ class Listener(threading.Thread):
             session.pgconn.consume_input()
             partitions: set[Partition] = set()
             while notification := session.pgconn.notifies():
-                if notification.relname.decode() == CANCELLATIONS:
+                if notification.relname.decode().startswith(CANCELLATIONS):
                     self._on_cancellation(notification.extra.decode())
                 else:
                     partitions |= _parse(notification.extra.decode())

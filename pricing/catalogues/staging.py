@@ -16,6 +16,7 @@ from django.db import connection
 from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.lib.database.schemas import SCHEMA_ID
 from pricing.catalogues.completeness import NEARLY_ALL, SAMPLE_SIZE
 from pricing.catalogues.readers.rows import RawRow
 from pricing.listings.same_rows import DERIVED_ID_PREFIX
@@ -102,7 +103,9 @@ SELECT count(*) FILTER (WHERE is_held), count(*) FILTER (WHERE is_held OR NOT is
     ) fact GROUP BY wine_id, terms HAVING bool_or(kind = 'current')
 ) offer
 """
-LIST_TABLES = "SELECT relname FROM pg_class WHERE relkind = 'r' AND starts_with(relname, %s)"
+LIST_TABLES = f"""
+SELECT relname FROM pg_class WHERE relnamespace = {SCHEMA_ID} AND relkind = 'r' AND starts_with(relname, %s)
+"""  # noqa: S608
 # A row with its number in the file, from 1. None: unreadable, but its listing is in the file and therefore not absent.
 NumberedRow = tuple[int | None, RawRow]
 

@@ -16,6 +16,7 @@ from django.db.models.functions import Cast, Coalesce
 
 from jobs.errors import PermanentError
 from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database.schemas import take_lock
 from jobs.messages import Message
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.subscriptions import Apply
@@ -112,7 +113,7 @@ def set_terms(event_ids: Iterable[str], *, wine_id: str, terms: str) -> None:
 
 def lock() -> None:
     """Makes moves and rebuilds of the history wait for each other, until the transaction ends."""
-    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('moved prices', 0))")
+    take_lock("moved prices")
 
 
 def _move_rows(wine_ids: Sequence[str]) -> None:

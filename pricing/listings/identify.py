@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import NamedTuple
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database.schemas import take_lock
 from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
@@ -359,7 +359,7 @@ class Identifier:
 
 def lock() -> None:
     """Keeps others from adding wines until the transaction ends: two shops may list the same new wine."""
-    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('new wines', 0))")
+    take_lock("new wines")
 
 
 def item_of(listing: Listing) -> Item:

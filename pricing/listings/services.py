@@ -19,7 +19,7 @@ from typing import ParamSpec
 from django.db import transaction
 from django.db.models import F, Q
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database.schemas import take_lock
 from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.listings import identify, state, wine_offers, wine_store
@@ -357,7 +357,7 @@ def _lock_listings(
 
 def _lock_removed(merchant: Merchant, removed: str) -> None:
     """Takes an advisory lock on a source ID or prefix, since listings that do not exist yet have no row to lock."""
-    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended(%s, 0))", [f"listings {merchant.pk} {removed}"])
+    take_lock(f"listings {merchant.pk} {removed}")
 
 
 def _lock_listed_wines(listings: Iterable[Listing], before: Mapping[str, ColumnValues]) -> dict[str, Wine]:

@@ -141,7 +141,9 @@ def wait_for_background_work(observer: Observer, since: datetime) -> None:
     signs = {
         "a price reaches the history": "SELECT 1 FROM pricing_pricehistory WHERE observed_at > %s",
         "the worker listens": "SELECT 1 FROM pg_stat_activity WHERE query ^@ 'LISTEN jobs_ready' AND query_start > %s",
-        "the web server notifies": "SELECT 1 FROM pg_stat_activity WHERE query ^@ 'NOTIFY' AND query_start > %s",
+        "the web server notifies": (
+            "SELECT 1 FROM pg_stat_activity WHERE query ^@ 'SELECT pg_notify' AND query_start > %s"
+        ),
         "a scheduled job succeeds": "SELECT 1 FROM jobs_run WHERE outcome = 'ran' AND started_at > %s",
         "the monitor checks": "SELECT 1 FROM jobs_process WHERE kind = 'watchman' AND beat_at > %s",
     }

@@ -20,6 +20,7 @@ from django.db import transaction
 
 from jobs.dead_letters.store import write_audit
 from jobs.lib.database import by_index, pipelined, run
+from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.outbox import publish
 from pricing.listings.same_rows import is_derived
 from pricing.models import full_name
@@ -64,7 +65,7 @@ class NotEnoughStockError(BuyRefusedError):
 
 
 # One buyer's orders are placed one after the other, so that each sees and counts the ones before.
-LOCK_BUYER = "SELECT pg_advisory_xact_lock(hashtextextended('buyer ' || %(buyer)s::text, 0))"
+LOCK_BUYER = f"SELECT pg_advisory_xact_lock(hashtextextended('buyer ' || %(buyer)s::text, {SCHEMA_KEY}))"
 # A statement of its own: one that waits for a lock still reads the other tables as they were before it waited.
 LOCK_ITEM = "SELECT FROM purchases_stockitem WHERE id = %(item)s FOR NO KEY UPDATE"
 # The price is the merchant's offer of a single bottle: there is one price, wherever it is shown. Only stock without an

@@ -13,6 +13,7 @@ from collections.abc import Collection, Sequence
 from django.db.models import Q
 
 from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database.schemas import take_lock
 from jobs.messages import Message, dumps
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -94,7 +95,7 @@ def match_changed_bottles(bottle_ids: Collection[int]) -> None:
 
 def _take_turn() -> None:
     """Lets the subscription wait for the job's chunk, whose keys it cannot see yet, and the other way round."""
-    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('bottle matching', 0))")
+    take_lock("bottle matching")
 
 
 def _match_due_chunk() -> int:
