@@ -74,9 +74,15 @@ def format_rate(per_minute: float) -> str:
 # --- The result of a dry run ------------------------------------------------------------------------------------
 
 NONE_UNDECIDED = "None of these needs a decision."
-WOULD_SUCCEED = "{passing:,} of {total:,} would pass now."
-WOULD_FAIL = "{failing:,} would fail again."
-WOULD_FAIL_WITH_REASONS = "{failing:,} would fail again: {reasons}."
+CAN_BE_SENT = "{sendable:,} of {total:,} can be sent."
+ALL_READ = "We checked only that the current code can read {them}."
+SOME_READ = (
+    "We checked only that the current code can read {read:,} of them, and could not check the other {unchecked:,}."
+)
+NONE_READ = "We could not check {them}."
+MAY_FAIL = "{they} may still fail."
+TRIES_SAMPLE = "They may still fail, so the redrive tries {sample:,} first and stops if too many fail."
+WOULD_FAIL = "{failing:,} would fail again: {reasons}."
 SUPERSEDED = "{count:,} superseded: newer data has been processed since."
 ALREADY_PROCESSED = "{count:,} already processed: they will be skipped."
 OLDER_THAN_LEDGER = "{count:,} too old to tell whether they were processed before: they may be processed a second time."
@@ -120,12 +126,10 @@ NEEDS_DECISION = "{selected} needs a decision."
 NEED_DECISION = "{selected} need a decision."
 NEED_FIX = "{selected} would fail again: {reasons}. Deploy a fix first."
 CANNOT_BE_REPAIRED = "{selected} can't be repaired: {reasons}."
-ALL_CAN_SUCCEED = "{selected} can be processed by the current code."
-SOME_CAN_SUCCEED = (
-    "{passing:,} of {selected} can be processed by the current code. {failing:,} would fail again: {reasons}."
-)
+ALL_CAN_BE_SENT = "{selected} can be sent. {caveat}"
+SOME_CAN_BE_SENT = "{sendable:,} of {selected} can be sent. {caveat} {failing:,} would fail again: {reasons}."
 TOO_MANY_TO_CHECK = (
-    "Some of {selected} can be processed by the current code. `--dry-run` shows how many, and why the others would"
+    "At least one of {selected} can be sent, but may still fail. `--dry-run` shows how many, and why any others would"
     " fail again."
 )
 HOW_TO_LIST = "To see them, run {command}."

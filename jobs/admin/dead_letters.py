@@ -264,7 +264,7 @@ class DeadLetterAdmin(QueueAdmin):
         if preview and not preview.old:
             form.fields.pop("told", None)
         helpful = []
-        if action.redrives and preview and preview.total and not preview.would_pass:
+        if action.redrives and preview and preview.total and not preview.sendable:
             helpful = services.alternatives(selection, kind=action.redrives)
         count, limit = services.count_dead_letters(action, selection), settings.DEAD_LETTER_BATCH
         return self.render(
@@ -280,7 +280,7 @@ class DeadLetterAdmin(QueueAdmin):
             can_pass=not helpful,
             count=count,
             formatted_count=f"{count:,}",
-            changed_count=f"{preview.would_pass if preview else count:,}",
+            changed_count=f"{preview.sendable if preview else count:,}",
             batch_size=f"{limit:,}" if count > limit else "",
             filters=selection.as_query().items(),
             query=urlencode(selection.as_query()),

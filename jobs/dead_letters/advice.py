@@ -15,7 +15,7 @@ from jobs.models.dead_letters import DeadLetterDecision
 class Advice:
     """The action to recommend for undecided dead letters, if any, and the names of the actions that help none.
 
-    `problem`: why all of them would fail again, or "" if a redrive helps. `loss`: what discarding them loses, if known.
+    `problem`: why all of them would fail again, or "" if some may pass. `loss`: what discarding them loses, if known.
     """
 
     recommended: Action | None

@@ -1,5 +1,6 @@
-"""Checks dead letters against the current code, without changing anything: which ones would pass if redriven now?
+"""Checks dead letters against the current code, without changing anything: which ones would certainly fail again?
 
+It runs no handler, and a route's `check` only reads a message. So it never knows that one would succeed.
 Used before a decision, and by the redrive itself for each batch it sends.
 """
 
@@ -24,22 +25,23 @@ from jobs.models.dead_letters import DeadLetterDecision
 from jobs.subscriptions import load_routes
 
 CheckUnknown = Callable[[str, str], "MessageCheck"]
-FIRST_CHECKED = 200  # dead letters read at once to find one that would pass
+FIRST_CHECKED = 200  # dead letters read at once to find one that can be sent
 NEVER_PUBLISHED = "the message could not be published; use “Re-adapt and redrive”"
 
 
 @dataclass(frozen=True)
 class MessageCheck:
-    """Why a dead letter would fail again, or "" if it would pass. `body` replaces its own one, unless None.
+    """Why a dead letter would fail again, or "" if it can be sent. `body` replaces its own one, unless None.
 
     `is_unknown`: newer code knows its subscription or type, and we do not. It is sent unchecked, and waits in the queue
-    for a worker that knows it. `is_final`: no change of our code can help.
+    for a worker that knows it. `is_final`: no change of our code can help. `was_read`: our code has accepted it.
     """
 
     error: str = ""
     body: Mapping[str, Any] | None = None
     is_unknown: bool = False
     is_final: bool = False
+    was_read: bool = False
 
 
 @dataclass
@@ -61,7 +63,8 @@ class DryRun:
 
     kind: str
     total: int = 0
-    would_pass: int = 0
+    sendable: int = 0
+    unchecked: int = 0  # of those
     reasons: dict[str, FailureReason] = field(default_factory=dict)
     in_ledger: int = 0
     superseded: int = 0
@@ -72,7 +75,7 @@ class DryRun:
 
     @property
     def would_fail(self) -> int:
-        return self.total - self.would_pass
+        return self.total - self.sendable
 
     @property
     def sorted_reasons(self) -> list[FailureReason]:
@@ -83,16 +86,31 @@ class DryRun:
     def totals(self) -> str:
         if not self.total:
             return labels.NONE_UNDECIDED
-        text = labels.WOULD_SUCCEED.format(passing=self.would_pass, total=self.total)
-        return f"{text} {labels.WOULD_FAIL.format(failing=self.would_fail)}" if self.would_fail else text
+        return labels.CAN_BE_SENT.format(sendable=self.sendable, total=self.total)
+
+    @property
+    def caveat(self) -> str:
+        """Says what was checked of the messages that can be sent, and how the redrive finds out the rest."""
+        if not self.sendable:
+            return ""
+        they, them = ("It", "it") if self.sendable == 1 else ("They", "them")
+        if not self.unchecked:
+            checked = labels.ALL_READ.format(them=them)
+        elif self.unchecked == self.sendable:
+            checked = labels.NONE_READ.format(them=them)
+        else:
+            checked = labels.SOME_READ.format(read=self.sendable - self.unchecked, unchecked=self.unchecked)
+        if self.sendable > settings.REDRIVE_SAMPLE:
+            return f"{checked} {labels.TRIES_SAMPLE.format(sample=settings.REDRIVE_SAMPLE)}"
+        return f"{checked} {labels.MAY_FAIL.format(they=they)}"
 
     @property
     def summary(self) -> str:
-        """Returns the totals with the most frequent reasons."""
-        if not self.reasons:
-            return self.totals
-        text = labels.WOULD_SUCCEED.format(passing=self.would_pass, total=self.total)
-        return f"{text} {labels.WOULD_FAIL_WITH_REASONS.format(failing=self.would_fail, reasons=self.why)}"
+        """Returns the totals with the caveat and the most frequent reasons."""
+        sentences = [self.totals, self.caveat]
+        if self.reasons:
+            sentences.append(labels.WOULD_FAIL.format(failing=self.would_fail, reasons=self.why))
+        return " ".join(filter(None, sentences))
 
     @property
     def why(self) -> str:
@@ -125,7 +143,8 @@ class DryRun:
             reason = self.reasons.setdefault(normalize_reason(error), FailureReason(error, 0, dead_letter.id))
             reason.count += 1
         else:
-            self.would_pass += 1
+            self.sendable += 1
+            self.unchecked += not check.was_read
 
 
 def check_selection(selection: Selection, *, kind: DeadLetterDecision, now: datetime) -> DryRun:
@@ -145,7 +164,7 @@ def check_selection(selection: Selection, *, kind: DeadLetterDecision, now: date
 
 
 def would_all_fail(selection: Selection, *, kind: DeadLetterDecision) -> bool:
-    """Returns whether a redrive could not help any dead letter of a selection. Reads until one would pass."""
+    """Returns whether a redrive could not help any dead letter of a selection. Reads until one can be sent."""
     is_empty = True
     for dead_letters in store.iterate_messages(selection, batch=FIRST_CHECKED):
         if not all(check.error for check in check_messages(dead_letters, kind=kind)):
@@ -155,7 +174,7 @@ def would_all_fail(selection: Selection, *, kind: DeadLetterDecision) -> bool:
 
 
 def find_failures(dead_letters: Sequence[DeadLetterMessage], *, kind: DeadLetterDecision) -> list[MessageCheck]:
-    """Returns why each dead letter would fail again, or nothing as soon as one would pass."""
+    """Returns why each dead letter would fail again, or nothing as soon as one can be sent."""
     failures = []
     for dead_letter in dead_letters:
         [check] = check_messages([dead_letter], kind=kind)
@@ -205,7 +224,7 @@ def _check_readapted(
     if isinstance(result, ReadaptError):
         return MessageCheck(str(result), is_final=result.is_final)
     if dead_letter.message_id is None:  # its raw body is processed again, which publishes other messages
-        return MessageCheck()
+        return MessageCheck(was_read=True)
     message = dead_letter.message._replace(body_text=dumps(result.body))
     return replace(_check_route(dead_letter, message, check_unknown), body=result.body)
 
@@ -222,7 +241,7 @@ def _check_route(dead_letter: DeadLetterMessage, message: Message, check_unknown
         return MessageCheck(str(error))
     except Exception as error:
         return MessageCheck(f"{type(error).__name__}: {error}")
-    return MessageCheck()
+    return MessageCheck(was_read=route.check is not None)
 
 
 def _check_unknown(subscription: str, message_type: str) -> MessageCheck:

@@ -184,7 +184,8 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     rita.opens(DEAD_LETTERS)
     assert rita.main.get_by_role("link", name="Redrive", exact=True).count() == 0
     rita.opens(f"{KINDS}decide/redrive/?subscription=price-history&decision=open")
-    rita.sees(f"0 of {MESSAGES} would pass now. {MESSAGES} would fail again")
+    rita.sees(f"0 of {MESSAGES} can be sent.")
+    rita.sees(f"{MESSAGES} would fail again")
     rita.sees("Nothing can be sent now")
     assert rita.main.get_by_role("button").count() == 0
     assert faults(rita.page) == []
@@ -193,7 +194,8 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     rhea = by("rhea")
     rhea.opens(DEAD_LETTERS)
     rhea.all_like_this("Re-adapt and redrive")
-    rhea.sees(f"{MESSAGES - BROKEN} of {MESSAGES} would pass now. {BROKEN} would fail again")
+    rhea.sees(f"{MESSAGES - BROKEN} of {MESSAGES} can be sent.")
+    rhea.sees(f"{BROKEN} would fail again")
     rhea.sees("2: the request has no price for this wine")
     rhea.decides("Re-adapt and redrive", "adapter 4.2 is deployed")
     expect(rhea.main).to_contain_text("Done at", timeout=60_000)

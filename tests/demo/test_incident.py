@@ -56,5 +56,5 @@ def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.Monkey
     assert "Subject: Dead letters from merchant mch_082 still need a decision" in text
     dead_letters = len(FAILING) * messages
     assert f"{dead_letters:,} dead letters need a decision" in text
-    assert f"0 of {dead_letters:,} would pass now" in text
-    assert f"{solved:,} of {dead_letters:,} would pass now" in text
+    assert f"0 of {dead_letters:,} can be sent" in text
+    assert f"{solved:,} of {dead_letters:,} can be sent" in text

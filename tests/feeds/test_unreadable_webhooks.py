@@ -195,7 +195,7 @@ def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypat
     one = Selection(subscription="feed-intake")
     as_is = dry_run.check_selection(one, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
     still = dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now())
-    assert (as_is.would_pass, still.would_pass) == (0, 0)
+    assert (as_is.sendable, still.sendable) == (0, 0)
     assert "the message could not be published" in as_is.summary
     assert "the request still cannot be read" in still.summary
     broken = shopify.adapt
@@ -206,7 +206,7 @@ def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypat
         return broken(headers, document, **given)
 
     monkeypatch.setattr(shopify, "adapt", fixed_adapter)
-    assert dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now()).would_pass == 1
+    assert dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now()).sendable == 1
     run = services.redrive(
         selection=one, kind=DeadLetterDecision.READAPT, by="x", note="mended", now=timezone.now()
     ).redrive

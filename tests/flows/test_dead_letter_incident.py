@@ -88,10 +88,11 @@ def test_the_dead_letters_of_a_broken_feed_are_detected_diagnosed_decided_and_re
     # Decide: as they are all would fail again; from their raw bodies all but three pass.
     near = siblings("mch_082", dead_letter.dead_lettered_at, timedelta(minutes=20))
     as_is = dry_run.check_selection(near, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
-    assert (as_is.total, as_is.would_pass) == (count, 0)
+    assert (as_is.total, as_is.sendable) == (count, 0)
     readapted = dry_run.check_selection(near, kind=DeadLetterDecision.READAPT, now=timezone.now())
     assert readapted.summary == (
-        f"{count - 3} of {count} would pass now. 3 would fail again: 2 because the request has no price for this wine, "
+        f"{count - 3} of {count} can be sent. {readapted.caveat} "
+        "3 would fail again: 2 because the request has no price for this wine, "
         "and 1 because the original request has been deleted."
     )
 

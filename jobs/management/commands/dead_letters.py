@@ -51,7 +51,7 @@ PARAMETERS: dict[str, tuple[Callable[[str], Any], str]] = {
 
 
 REQUIRED = ("wake_at", "to")
-MAX_CHECKED = 2_000  # the most dead letters checked to report how many would pass and why others would not
+MAX_CHECKED = 2_000  # the most dead letters checked to report how many can be sent and why others would fail
 
 
 class Command(QueueCommand):
@@ -204,12 +204,12 @@ def _recommend(selection: Selection, count: int) -> str:
     elif count > MAX_CHECKED:
         text = labels.TOO_MANY_TO_CHECK.format(selected=selected)
     elif (check := dry_run.check_selection(selection, kind=kind, now=database.now())).would_fail:
-        text = labels.SOME_CAN_SUCCEED.format(
-            selected=selected, passing=check.would_pass, failing=check.would_fail, reasons=check.why
+        text = labels.SOME_CAN_BE_SENT.format(
+            selected=selected, sendable=check.sendable, caveat=check.caveat, failing=check.would_fail, reasons=check.why
         )
         scope = "rest"
     else:
-        text = labels.ALL_CAN_SUCCEED.format(selected=selected)
+        text = labels.ALL_CAN_BE_SENT.format(selected=selected, caveat=check.caveat)
     command = f"dead_letters {name} {_filters(selection)} --by NAME --note REASON{' --wait' if kind else ''}"
     return f"{text} {labels.HOW_TO_RUN[name, scope]}\n    {settings.MANAGE_COMMAND} {command}"
 
@@ -266,7 +266,8 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
     facts = {
         "kind": result.kind,
         "total": result.total,
-        "would_pass": result.would_pass,
+        "would_pass": result.sendable,  # a released name: they pass the check, and may still fail
+        "unchecked": result.unchecked,
         "would_fail": result.would_fail,
         "because": [vars(reason) for reason in result.sorted_reasons],
         "in_ledger": result.in_ledger,
@@ -275,7 +276,7 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
         "unknown_to_this_release": result.unknown,
     }
     sentences = [result.summary, *result.notes]
-    if result.total and not result.would_pass:
+    if result.total and not result.sendable:
         sentences.append(_what_helps(action, selection))
     return facts, " ".join([*sentences, "Nothing was changed."])
 

@@ -317,7 +317,8 @@ def test_the_confirmation_page_of_a_redrive_shows_how_many_dead_letters_would_fa
         make_dead_letter(n)
     make_dead_letter(4, subscription_name="search-index")
     page = text(staff("redrive"), "/admin/jobs/deadletter/decide/redrive/?origin=mch_082")
-    assert "1 of 4 would pass now. 3 would fail again" in page
+    assert "1 of 4 can be sent." in page
+    assert "3 would fail again" in page
     assert 'name="confirm" value="Redrive (1)"' in page, "the others are not sent"
     assert "Agreed with" not in page
 
@@ -362,14 +363,14 @@ def test_a_redrive_that_could_help_no_dead_letter_is_not_offered_but_what_helps_
     client = staff("redrive", "readapt", "discard")
     address = f"/admin/jobs/deadletter/decide/redrive/?ids={one.pk}"
     page = text(client, address)
-    assert "0 of 1 would pass now" in page
+    assert "0 of 1 can be sent" in page
     assert 'name="confirm"' not in page
     offered = dict(re.findall(r'<li><a href="([^"]+)">([^<]+)</a>: ', page))
     assert set(offered.values()) == {"Discard"}, (
         "its original request is gone, and there is no permission to quarantine"
     )
     assert "mark them so they are never processed" in text(client, next(iter(offered))).lower()
-    assert "0 of 1 would pass now" in decide(client, "redrive", ids=str(one.pk)).content.decode()
+    assert "0 of 1 can be sent" in decide(client, "redrive", ids=str(one.pk)).content.decode()
     assert not Redrive.objects.exists()
 
 

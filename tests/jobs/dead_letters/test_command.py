@@ -37,7 +37,7 @@ def run_json(*words: str, exit_code: int = 0) -> Any:
 
 
 def passing_dead_letter(number: int) -> DeadLetter:
-    """Creates a dead letter that would pass now: its subscription accepts everything."""
+    """Creates a dead letter that can be sent: its subscription accepts everything."""
     return make_dead_letter(number, subscription_name="search-index")
 
 
@@ -62,7 +62,8 @@ def test_groups_end_with_the_command_that_helps_now() -> None:
         passing_dead_letter(number)
     *_, line, command = run("groups").splitlines()
     assert line == (
-        "2 of 3 dead letters from mch_082 can be processed by the current code. 1 would fail again: new_price_usd "
+        "2 of 3 dead letters from mch_082 can be sent. We could not check them. They may still fail. "
+        "1 would fail again: new_price_usd "
         "required; occurred_at required; currency 'USD ' not ISO-4217. To redrive the rest, run:"
     )
     assert command.endswith("manage.py dead_letters redrive --origin mch_082 --by NAME --note REASON --wait")
@@ -73,7 +74,7 @@ def test_groups_name_the_dry_run_when_there_are_too_many_to_check(monkeypatch: p
     monkeypatch.setattr("jobs.management.commands.dead_letters.MAX_CHECKED", 1)
     for number in (1, 2):
         passing_dead_letter(number)
-    assert "`--dry-run` shows how many, and why the others would fail again. To redrive them, run:" in run("groups")
+    assert "`--dry-run` shows how many, and why any others would fail again. To redrive them, run:" in run("groups")
 
 
 def test_the_list_says_why_a_dead_letter_is_still_dead_after_its_redrive() -> None:
@@ -127,7 +128,7 @@ def test_a_dry_run_changes_nothing() -> None:
         (["assign", "--to", "bob"], "This would assign 2 dead letters to bob."),
         (["comment"], "This would add a comment to the audit log of 3 dead letters."),
         (["reopen"], "This would reopen 1 dead letter."),
-        (["redrive"], "0 of 2 would pass now. 2 would fail again: new_price_usd required"),
+        (["redrive"], "0 of 2 can be sent. 2 would fail again: new_price_usd required"),
         (["redrive"], "You can fix the cause and deploy it, or use `discard` or `quarantine`. Nothing was changed."),
         (["readapt"], "2 would fail again: the original request is not stored. You can fix"),
     ],

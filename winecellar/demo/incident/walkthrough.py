@@ -102,7 +102,7 @@ class Walkthrough:
                 self.output.print(f"    {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}")
 
     def redrive_too_early(self) -> None:
-        self._print_title("Redrive before the fix? None would pass")
+        self._print_title("Redrive before the fix? All would fail again")
         self._run_command("redrive", *SELECTED, "--dry-run")
 
     def redrive(self) -> None:
