@@ -1,5 +1,7 @@
 """Provides the bases of the queue's commands."""
 
+import os
+import signal
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
@@ -29,6 +31,8 @@ class ProcessCommand(QueueCommand):
     """
 
     def execute(self, *args: Any, **options: Any) -> Any:
+        if os.getpid() == 1:  # a container's first process would ignore the signal until it sets its own handler
+            signal.signal(signal.SIGTERM, lambda number, _: os._exit(128 + number))
         with as_queue_process():
             return super().execute(*args, **options)
 

@@ -18,6 +18,7 @@ import structlog
 
 from jobs.conf import settings
 from jobs.processes import own_files
+from jobs.processes.liveness import Liveness, LivenessServer, notify_systemd
 from jobs.processes.subprocesses import HURRY_SIGNAL, STOP_SIGNALS, Subprocess
 
 log = structlog.get_logger(__name__)
@@ -27,6 +28,10 @@ log = structlog.get_logger(__name__)
 RESTART_SECONDS = (0.1, 5.0)
 YOUNG_SECONDS = 10.0
 BEAT_SECONDS = 1.0
+AFTER_GRACE_SECONDS = 9.0  # for programs to requeue their work. With the default grace, all ends within 30 s
+SILENT_SHARE = 1 / 4  # of WORKER_WATCHDOG: a worker that is silent for longer fails its health check
+CRASH_LOOP_DEATHS = 3  # in a row, each within YOUNG_SECONDS of the start
+WORKER = "worker"  # the name of the program that health checks are about
 
 
 @dataclass(frozen=True)
@@ -34,25 +39,30 @@ class Program:
     """What a supervised process does: `run` sends a heartbeat each second and returns the exit code.
 
     `run` has to suit pickle. `once`: it ends by itself, and the programs after it start when it has succeeded.
+    `stops_last`: the others need it until they have ended.
     """
 
     name: str
     run: Callable[[Heartbeat], int]
     once: bool = False
+    stops_last: bool = False
 
 
 class Supervisor:
     """Keeps programs running, each in a process of its own. It does nothing else, so it does not hang.
 
-    After SIGTERM or SIGINT it stops them, the last one first. A further SIGINT ends the grace of workers, and SIGQUIT
-    kills all. A program without heartbeats for settings.WORKER_WATCHDOG is killed: it was suspended, or is in a C
-    extension that never returns. `lifeline` is the end of a pipe: the supervisor stops when the other end is closed,
-    even if its owner was killed.
+    After SIGTERM or SIGINT it stops them together, and kills those that outlast their one grace period and
+    AFTER_GRACE_SECONDS. A further SIGINT ends the grace of workers, and SIGQUIT kills all. A program without heartbeats
+    for settings.WORKER_WATCHDOG is killed: it was suspended, or is in a C extension that never returns. `lifeline` is
+    the end of a pipe: the supervisor stops when the other end is closed, even if its owner was killed.
     """
 
-    def __init__(self, *programs: Program, lifeline: int | None = None) -> None:
+    def __init__(
+        self, *programs: Program, lifeline: int | None = None, liveness_server: LivenessServer | None = None
+    ) -> None:
         self._children = [_Child(program) for program in programs]
         self._lifeline = lifeline
+        self._liveness_server = liveness_server
         self._is_stopping = self._is_hurried = self._is_urgent = False
         self._wake_reader, self._wake_writer = own_files.pipe()
         os.set_blocking(self._wake_writer, False)
@@ -66,27 +76,37 @@ class Supervisor:
                 child.keep_running()
                 if child.program.once and not child.has_succeeded:
                     break
-            self._wait()
-        deadline = time.monotonic() + (settings.WORKER_GRACE + settings.WORKER_WATCHDOG).total_seconds()
-        codes = [self._stop(child.process, deadline) for child in reversed(self._children) if child.process]
+            self._wait(min(child.starts_in() for child in self._children))
+        return self._stop_all()
+
+    def _stop_all(self) -> int:
+        deadline = time.monotonic() + settings.WORKER_GRACE.total_seconds() + AFTER_GRACE_SECONDS
+        self._stop([child for child in self._children if not child.program.stops_last], deadline)
+        self._stop([child for child in self._children if child.program.stops_last], deadline)
+        codes = [child.process.code for child in self._children if child.process]
         # A program that had not set its handlers yet was ended by the signal.
-        return next((code for code in codes if code not in (0, -signal.SIGTERM)), 0)
+        return next((max(code, 1) for code in codes if code and code != -signal.SIGTERM), 0)
 
-    def _stop(self, process: Subprocess, deadline: float) -> int:
-        process.send(signal.SIGTERM)
-        while (code := process.poll()) is None:
-            if self._is_urgent or time.monotonic() > deadline:
-                process.send(signal.SIGKILL)
-            elif self._is_hurried:
-                process.send(HURRY_SIGNAL)
-            self._wait()
-        return code
+    def _stop(self, children: list[_Child], deadline: float) -> None:
+        running = {child.process: child.program.name for child in children if child.process}
+        for process in running:
+            process.send(signal.SIGTERM)
+        while running := {process: name for process, name in running.items() if process.poll() is None}:
+            left = deadline - time.monotonic()
+            for process, name in running.items():
+                if self._is_urgent or left <= 0:
+                    log.warning(f"{name}.killed", pid=process.pid)
+                    process.send(signal.SIGKILL)
+                    process.wait()
+                elif self._is_hurried:
+                    process.send(HURRY_SIGNAL)
+            self._wait(min(max(left, 0), BEAT_SECONDS))
 
-    def _wait(self) -> None:
-        """Waits a second, or until there is a signal or a heartbeat, or a program ends or is due."""
+    def _wait(self, seconds: float) -> None:
+        """Waits until there is a signal, a heartbeat or a health check, or a program ends."""
         lifeline = [] if self._lifeline is None else [self._lifeline]
-        pause = BEAT_SECONDS if self._is_stopping else min(child.starts_in() for child in self._children)
-        readable, _, _ = select.select([self._wake_reader, *lifeline, *self._pipes()], [], [], pause)
+        checks = self._liveness_server.files() if self._liveness_server else []
+        readable, _, _ = select.select([self._wake_reader, *lifeline, *checks, *self._pipes()], [], [], seconds)
         if self._wake_reader in readable:
             os.read(self._wake_reader, 4096)
         if self._lifeline in readable and not os.read(self._lifeline, 4096):
@@ -94,6 +114,18 @@ class Supervisor:
         for child in self._children:
             child.check(readable)
         self._reap_orphans()
+        self._report_liveness(readable)
+
+    def _report_liveness(self, readable: Sequence[int]) -> None:
+        """Only the worker counts: the scheduler and the monitor are silent while they wait for the database."""
+        worker = next((child for child in self._children if child.program.name == WORKER), None)
+        if worker is None:
+            return
+        liveness = Liveness(True, "is stopping") if self._is_stopping else worker.liveness()
+        if liveness.is_alive:
+            notify_systemd()
+        if self._liveness_server:
+            self._liveness_server.serve(readable, liveness)
 
     def _reap_orphans(self) -> None:
         """Collects the exit codes of orphans. As the first process of a container, we become their parent."""
@@ -126,10 +158,25 @@ class _Child:
         self._started_at = self._last_beat = 0.0
         self._has_begun = False
         self._pause = RESTART_SECONDS[0]
+        self._early_deaths = 0
 
     @property
     def has_succeeded(self) -> bool:
         return self.process is not None and self.process.code == 0
+
+    def liveness(self) -> Liveness:
+        now = time.monotonic()
+        is_running = self.process is not None and self.process.code is None
+        is_established = is_running and self._last_beat - self._started_at > YOUNG_SECONDS
+        if self._early_deaths >= CRASH_LOOP_DEATHS and not is_established:
+            return Liveness(False, "keeps dying soon after its start")
+        if not is_running:
+            return Liveness(False, "is not running")
+        if not self._has_begun:  # it may be waiting for a silent database, which no restart would help
+            return Liveness(True, "is starting")
+        if now - self._last_beat > SILENT_SHARE * settings.WORKER_WATCHDOG.total_seconds():
+            return Liveness(False, f"has sent no heartbeat for {now - self._last_beat:.0f} s")
+        return Liveness(True, "is alive")
 
     def starts_in(self) -> float:
         """Returns the seconds until a program that died starts again, at most BEAT_SECONDS."""
@@ -150,7 +197,9 @@ class _Child:
                 self.process.send(signal.SIGKILL)
         elif not (self.program.once and self.has_succeeded):
             if now - self._started_at > YOUNG_SECONDS:
-                self._pause = RESTART_SECONDS[0]
+                self._pause, self._early_deaths = RESTART_SECONDS[0], 0
+            else:
+                self._early_deaths += 1
             pause = random.uniform(self._pause / 2, self._pause)  # noqa: S311
             log.error(f"{self.program.name}.died", exit_code=self.process.code, restart_in=round(pause, 2))
             self.process, self._starts_at = None, now + pause

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import time
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
@@ -13,8 +15,7 @@ from django.db import OperationalError, connection
 
 from jobs.conf import settings
 from jobs.lib.database import leftovers
-from jobs.processes import own_files
-from jobs.processes.loops import stopped_by_signal
+from jobs.processes import own_files, sigterm
 from jobs.processes.subprocesses import Subprocess
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run, load_schedule
@@ -96,8 +97,10 @@ class RunProcesses:
             if not run.process.ends_within(deadline - time.monotonic()):
                 run.process.send(signal.SIGKILL)
                 run.process.wait()  # end them all before the database may fail
+                with suppress(ProcessLookupError, PermissionError):
+                    os.killpg(run.process.pid, signal.SIGKILL)  # its programs would run beside the next attempt
         for run in self._running:
-            if run.process.code == -signal.SIGKILL:
+            if run.process.code in (-signal.SIGKILL, -signal.SIGTERM):  # SIGTERM ends one that is still starting
                 leftovers.end_sessions(run.session_tag)
                 store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
                 log.warning("run_process.killed", job=run.job.name, pid=run.process.pid)
@@ -123,9 +126,21 @@ def _execute(claimed: store.ClaimedRun, session_tag: str) -> int:
 def _run_if_ours(job: Job, claimed: store.ClaimedRun) -> int:
     if store.owns_run(claimed):  # otherwise its lock expired before this process started
         run = Run(job, claimed)
-        with stopped_by_signal(run):
-            execute_run(job, run, may_exit=True)
+        _stop_at_signals(run)
+        execute_run(job, run, may_exit=True)
     return 0
+
+
+def _stop_at_signals(run: Run) -> None:
+    """A second signal changes nothing: systemd may send one, and then the scheduler does."""
+
+    def ask_to_stop(*_: object) -> None:
+        sigterm.note()
+        run.stopping = True
+
+    signal.signal(signal.SIGTERM, ask_to_stop)
+    signal.signal(signal.SIGINT, ask_to_stop)
+    os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
 
 
 def _max_lifetime(job: Job) -> timedelta:

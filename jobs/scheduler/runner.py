@@ -19,6 +19,7 @@ from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.lib import database, healthchecks_ping, tracing
 from jobs.lib.database import connection_is_lost
 from jobs.lib.database.waiting import ConnectionWait
+from jobs.processes import sigterm
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
@@ -99,7 +100,7 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
     """Requeues the slot for another attempt or ends it. Raises if the database is unavailable."""
     if connection_is_lost(error):
         connection.close()
-    if isinstance(error, StoppedError) and not last:
+    if not last and (isinstance(error, StoppedError) or sigterm.has_caused(error)):
         is_ours = store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
         return RunResult.STOPPED if is_ours else RunResult.LOST
     kind = FailureKind.TRANSIENT if isinstance(error, StoppedError | TimeLimitError) else classify(error)

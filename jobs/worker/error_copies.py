@@ -6,10 +6,12 @@ makes a copy from it that has the same name, text and traceback, and is retried 
 
 from __future__ import annotations
 
+import signal
 import traceback
 from typing import NamedTuple
 
 from jobs import errors
+from jobs.processes import sigterm
 from jobs.worker.retries import CRASHES, FailureKind, classify, positive_number, reason_of, shortest_wait
 
 # The classes that decide what follows an error, the most specific first.
@@ -38,6 +40,7 @@ class ErrorDescription(NamedTuple):
     base: type[Exception]
     retry_after: float
     max_receives: float | None
+    is_caused_by_sigterm: bool
 
     def make_copy(self) -> ErrorCopy:
         names = {"__module__": self.module, "__qualname__": self.qualified_name}
@@ -46,6 +49,8 @@ class ErrorDescription(NamedTuple):
         vars(copy).update(
             traceback_text=self.traceback_text, retry_after=self.retry_after, max_receives=self.max_receives
         )
+        if self.is_caused_by_sigterm:
+            vars(copy)["returncode"] = -signal.SIGTERM
         return copy
 
 
@@ -58,6 +63,7 @@ def describe(error: BaseException) -> ErrorDescription:
         base=_base_of(error),
         retry_after=shortest_wait(error),
         max_receives=positive_number(error, "max_receives"),
+        is_caused_by_sigterm=sigterm.has_caused(error),
     )
 
 

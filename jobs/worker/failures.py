@@ -33,6 +33,7 @@ from jobs.lib.masking import mask_plain_text
 from jobs.messages import Message, NewMessage, is_task, task_name
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
+from jobs.processes import sigterm
 from jobs.processes.registry import process_name
 from jobs.queue import settle
 from jobs.queue.settle import HeldDeliveries
@@ -109,6 +110,12 @@ def settle_failure(
     if isinstance(error, PostponedError):
         give_back(held, route, message, error, delay=POSTPONED_SECONDS)
         return False
+    if sigterm.has_caused(error):
+        log.info("delivery.interrupted", subscription=route.name, **_log_fields(message, error))
+        stopped = StoppedError("the signal that stopped the worker also reached a program that this was running")
+        stopped.__cause__ = error
+        give_back(held, route, message, stopped)
+        return False
     uncharged_retry = _wait_uncharged(held, route, message, error, until_probe)
     if uncharged_retry and isinstance(error, OlderCodeError | NoConnectionError):
         _take_attempt_back(held, route, message, error, delay=uncharged_retry.delay)
@@ -160,6 +167,8 @@ def _take_attempt_back(
 def log_if_unexpected(event: str, message: Message, error: BaseException, **fields: str) -> None:
     """Logs an error that no handler has classified, with its traceback, unless that was done for this receive."""
     if classify(error) in {FailureKind.PERMANENT, FailureKind.TRANSIENT} or isinstance(error, WorkerCrashError):
+        return
+    if sigterm.has_caused(error):
         return
     if vars(error).get(LOGGED_FOR) != (message.id, message.receive_count):
         note_logged(message, error)

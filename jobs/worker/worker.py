@@ -25,7 +25,7 @@ from jobs.conf import settings
 from jobs.lib.database import Recovery, close_connection
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.metrics.reporter import KIND, MetricsReporter
-from jobs.processes import registry
+from jobs.processes import registry, sigterm
 from jobs.processes.launcher import Launcher
 from jobs.processes.registry import process_name
 from jobs.processes.subprocesses import HURRY_SIGNAL
@@ -90,6 +90,8 @@ class Worker:
             listener.start()
         reporter = MetricsReporter(self._current_work, number)
         reporter.start()
+        if select.select([self._wake_reader], [], [], 0)[0]:  # told to stop meanwhile, so it must claim nothing
+            self._host.stopping.set()
         for group in self._groups:
             group.start(number)
         if is_worker:
@@ -206,6 +208,8 @@ class Worker:
         return {consumer: thread for group in self._groups for consumer, thread in group.threads.items()}
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
+        if signum == signal.SIGTERM:
+            sigterm.note()
         self._interrupts += signum == signal.SIGINT
         if self._interrupts > 1:
             self._is_hurried = True

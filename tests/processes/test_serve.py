@@ -216,16 +216,19 @@ django.setup()
 from tests.time_limits import WAIT_TIMEOUT
 from jobs.processes.supervisor import Program, Supervisor
 
-def program(name):
+def program(name, **options):
     def run(heartbeat):
         def end(*_):
-            print(name, "ends", flush=True)
+            open({folder!r} + "/" + name, "w").close()
+            while not {"second", "third"} <= set(os.listdir({folder!r})):  # neither ends until both are stopping
+                time.sleep(0.02)
+            os.write(1, f"{name} ends\\n".encode())
             os._exit(0)
         signal.signal(signal.SIGTERM, end)
         print(name, "starts", flush=True)
         while heartbeat.beat():
             time.sleep(0.02)
-    return Program(name, run)
+    return Program(name, run, **options)
 
 tries = {folder!r} + "/tries"
 
@@ -235,12 +238,13 @@ def prepare(heartbeat):
     print("prepare", flush=True)
     return 0 if os.path.getsize(tries) == 2 else 1
 
-programs = [program("first"), Program("prepare", prepare, once=True), program("second"), program("third")]
+first = program("first", stops_last=True)
+programs = [first, Program("prepare", prepare, once=True), program("second"), program("third")]
 sys.exit(Supervisor(*programs).run())
 """
 
 
-def test_programs_start_in_order_after_what_prepares_them_and_stop_in_reverse(
+def test_programs_start_in_order_after_what_prepares_them_and_stop_before_what_they_need(
     processes: Processes, tmp_path: Path
 ) -> None:
     site = processes.start("-c", SUPERVISED.replace("{folder!r}", repr(str(tmp_path))))
@@ -250,7 +254,8 @@ def test_programs_start_in_order_after_what_prepares_them_and_stop_in_reverse(
     output = [line for line in processes.log(site).splitlines() if line.split()[0] in {"first", "second", "third"}]
     assert output[0] == "first starts"
     assert set(output[1:3]) == {"second starts", "third starts"}
-    assert output[3:] == ["third ends", "second ends", "first ends"]
+    assert set(output[3:5]) == {"second ends", "third ends"}
+    assert output[5:] == ["first ends"]
     text = processes.log(site)
     assert text.count("prepare\n") == 2, "it failed once and was tried again"
     assert text.rindex("prepare\n") < min(text.index("second starts"), text.index("third starts"))

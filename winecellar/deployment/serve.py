@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Collection
+from dataclasses import replace
 from functools import partial
 from importlib import import_module
 
@@ -43,7 +44,8 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
     announce_start()
     programs = [Program(name, run) for name, run in PROGRAMS.items() if name in names or not names]
     postgres = [] if os.environ.get("DATABASE_URL") else [Program("keep-postgres", _keep_postgres_running)]
-    supervisor = Supervisor(*postgres, *first, Program("migrate", _migrate, once=True), *programs, lifeline=lifeline)
+    services = [replace(program, stops_last=True) for program in (*postgres, *first)]
+    supervisor = Supervisor(*services, Program("migrate", _migrate, once=True), *programs, lifeline=lifeline)
     started_postgres = embedded_postgres.start_unless_external()
     for module in ("winecellar.wsgi", settings.ROOT_URLCONF, settings.QUEUE_ROUTES, settings.SCHEDULE, settings.HOOKS):
         import_module(module)  # so that the processes share it
@@ -98,7 +100,7 @@ def _use_role(role: Role) -> None:
         settings.DATABASES["default"]["USER"] = role_name(settings.DATABASE_ROLES, role)
 
 
-# In the order in which they start. The web server stops first, so that nothing new arrives meanwhile.
+# In the order in which they start.
 PROGRAMS: dict[str, Callable[[Heartbeat], int]] = {
     "worker": partial(_run_command, run_worker.Command),
     "scheduler": partial(_run_command, run_scheduler.Command),

@@ -1,6 +1,7 @@
 from typing import Any
 
 import structlog
+from django.db import Error
 
 from jobs.incidents.monitor import Monitor
 from jobs.lib import logs
@@ -25,4 +26,7 @@ class Command(ProcessCommand):
         monitor = Monitor(owner=registry.process_name())
         log.info("monitor.started")
         loops.run_loop(monitor.run_once, stop, on_error=monitor.failed, heartbeat=heartbeat)
-        monitor.close()
+        try:
+            monitor.close()
+        except Error as error:
+            log.warning("monitor.stopped_without_database", error=type(error).__name__)

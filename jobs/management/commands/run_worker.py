@@ -12,9 +12,10 @@ from jobs.management.commands import run_scheduler, run_watchman
 from jobs.metrics.reporter import report_counts
 from jobs.processes import reloader
 from jobs.processes.command import ProcessCommand, run_command
+from jobs.processes.liveness import LivenessServer
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.subprocesses import exit_now, require_unix, set_up_processes
-from jobs.processes.supervisor import Heartbeat, Program, Supervisor
+from jobs.processes.supervisor import WORKER, Heartbeat, Program, Supervisor
 from jobs.worker.children.handler import ChildLimits
 from jobs.worker.preloading import import_task_modules
 from jobs.worker.selection import UnknownNameError, select_subscriptions
@@ -40,6 +41,11 @@ class Command(ProcessCommand):
             "--unsupervised", action="store_true", help="run one process, without a supervisor that restarts it"
         )
         parser.add_argument(
+            "--health-check",
+            metavar="[HOST:]PORT",
+            help="answer over HTTP whether this worker is alive, for example to `python -m jobs.health PORT`",
+        )
+        parser.add_argument(
             "--max-tasks", type=int, metavar="N", help="replace a process for tasks after so many (default: never)"
         )
         parser.add_argument(
@@ -63,6 +69,7 @@ class Command(ProcessCommand):
         reload: bool,
         until_empty: bool,
         unsupervised: bool,
+        health_check: str | None,
         max_tasks: int | None,
         max_memory: int,
         heartbeat: Heartbeat | None = None,
@@ -70,6 +77,8 @@ class Command(ProcessCommand):
     ) -> None:
         if (with_scheduler or reload) and (until_empty or unsupervised):
             raise CommandError("--with-scheduler and --reload cannot be combined with --until-empty or --unsupervised.")
+        if health_check is not None and (until_empty or unsupervised):
+            raise CommandError("--health-check cannot be combined with --until-empty or --unsupervised.")
         if max_memory < 1 or (max_tasks is not None and max_tasks < 1):
             raise CommandError("--max-tasks and --max-memory must be 1 or more.")
         if reload and not reloader.is_reloaded():
@@ -91,11 +100,18 @@ class Command(ProcessCommand):
         work = partial(_work, subscriptions, ChildLimits(max_tasks, max_memory))
         if unsupervised or heartbeat:
             exit_now(work(heartbeat or Heartbeat(None)))  # effects that were given back must not run on
-        programs = [Program("worker", work)]
+        programs = [Program(WORKER, work)]
         if with_scheduler:
             programs.append(Program("scheduler", partial(run_command, run_scheduler.Command)))
             programs.append(Program("monitor", partial(run_command, run_watchman.Command)))
-        sys.exit(Supervisor(*programs, lifeline=lifeline).run())
+        sys.exit(Supervisor(*programs, lifeline=lifeline, liveness_server=_listen(health_check)).run())
+
+
+def _listen(address: str | None) -> LivenessServer | None:
+    try:
+        return None if address is None else LivenessServer(address)
+    except (OSError, ValueError) as error:
+        raise CommandError(f"--health-check cannot listen at {address!r}: {error}.") from None
 
 
 def _work(subscriptions: list[str], limits: ChildLimits, heartbeat: Heartbeat) -> int:

@@ -26,6 +26,7 @@ from jobs.lib import contexts, tracing
 from jobs.lib.database import close_connection, leftovers
 from jobs.lib.database.waiting import ConnectionWait
 from jobs.messages import Message
+from jobs.processes import sigterm
 from jobs.processes.launcher import kill_others_of_our_group
 from jobs.processes.own_files import open_socket
 from jobs.subscriptions import load_routes
@@ -99,8 +100,8 @@ def run_child(limits: ChildLimits, session_tag: str, door_file: int, stacks_file
 
 
 def _leave_stopping_to_the_worker() -> None:
-    """Ignores the SIGTERM that systemd sends to every process of a service. What a task starts does not ignore it."""
-    signal.signal(signal.SIGTERM, lambda *_: None)
+    """Only notes the SIGTERM that systemd sends to every process of a service. It does end what a task starts."""
+    signal.signal(signal.SIGTERM, lambda *_: sigterm.note())
     os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
 
 
@@ -173,6 +174,8 @@ class _ChannelServer:
     def _perform(self, handler: InChildren, request: PerformRequest) -> None:
         for message, task in request.tasks:
             self.wear.tasks += 1
+            if self._is_alone:
+                sigterm.watch_programs()
             self._performed, self._context, self._error = message, contexts.new_context(), None
             began_at, cpu_before = time.monotonic(), time.thread_time()
             result = self._call(tracing.wrap_perform(request.subscription, message, handler.perform), task)

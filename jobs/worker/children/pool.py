@@ -203,7 +203,8 @@ class ChildPool:
             self._changed.notify_all()
             if answer.error:
                 error = answer.error.make_copy()
-                note_logged(message, error)  # by the child
+                if not answer.error.is_caused_by_sigterm:
+                    note_logged(message, error)  # by the child
                 future.set_exception(error)
             else:
                 future.set_result(answer.result)

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
 
+from jobs.errors import ChildDiedError
 from jobs.lib.database import leftovers
 from jobs.processes.launcher import Launcher
 from jobs.processes.own_files import socket_pair
@@ -103,16 +104,13 @@ class ChildProcess:
                 leftovers.end_sessions(self._session_tag)
                 self._has_sessions = False
 
-    def describe_end(self) -> str:
-        """Returns how a child has ended that no longer answers, such as "was killed by SIGSEGV"."""
+    def explain_death(self) -> ChildDiedError:
+        """Returns the error for the task of a child that no longer answers."""
         self.is_spent = True
         code = self.leader.kill()
-        if code >= 0:
-            return f"exited with code {code}"
-        if code == -signal.SIGKILL:
-            return "was killed by SIGKILL, perhaps for lack of memory"
-        names = {number.value: number.name for number in signal.Signals}
-        return f"was killed by {names.get(-code, f'signal {-code}')}"
+        error = ChildDiedError(f"The task's process {_describe_end(code)}.")
+        vars(error)["returncode"] = code  # for sigterm.py: a library may have removed the child's handler
+        return error
 
     def last_stacks(self, thread_id: int) -> str:
         """Returns where a thread was when the child ended, or "". A child with one task shows all its threads."""
@@ -125,6 +123,15 @@ class ChildProcess:
         if self._threads == 1:
             return self._stacks
         return next((stack for stack in self._stacks.split("\n\n") if f"{thread_id:x}" in stack), "")
+
+
+def _describe_end(code: int) -> str:
+    if code >= 0:
+        return f"exited with code {code}"
+    if code == -signal.SIGKILL:
+        return "was killed by SIGKILL, perhaps for lack of memory"
+    names = {number.value: number.name for number in signal.Signals}
+    return f"was killed by {names.get(-code, f'signal {-code}')}"
 
 
 StartChild = Callable[[int], ChildProcess]  # for so many threads

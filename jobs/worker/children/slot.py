@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 from datetime import timedelta
 
-from jobs.errors import ChildDiedError, StoppedError, ThrottledError, TimeLimitError
+from jobs.errors import StoppedError, ThrottledError, TimeLimitError
 from jobs.lib.database.waiting import RefusedConnection
 from jobs.worker.children.line import ChildLine
 from jobs.worker.children.process import ChildProcess
@@ -125,13 +125,13 @@ class ChildSlot:
             line.child.end_sessions()
             raise line.with_stacks(past_time_limit(limit)) from None
         except (EOFError, ConnectionError):
-            end = line.child.describe_end()
+            death = line.child.explain_death()
             line.child.end_sessions()
             if self.is_interrupted:
                 raise StoppedError("the worker was stopped before this had ended") from None
             if line.child.was_killed:
                 raise StoppedError("another task in the same process was cancelled or passed its time limit") from None
-            raise line.with_stacks(ChildDiedError(f"The task's process {end}.")) from None
+            raise line.with_stacks(death) from None
         if isinstance(received, EndOfRequest):
             if received.is_spent:
                 line.child.is_spent = True
