@@ -1,8 +1,8 @@
 """Sends a request to a URL that a user or a merchant chose, without letting it reach our own network (SSRF).
 
 Connects only to public addresses, and to the very addresses that were checked, so that a changed DNS record makes no
-difference. The client follows no redirects and uses no proxy. Tests and the demo name their own servers in
-settings.ALLOWED_PRIVATE_SERVERS.
+difference. The client follows no redirects and uses no proxy. A caller can name `own_servers`, which are exempt for
+that request alone. Tests and the demo name their servers in settings.ALLOWED_PRIVATE_SERVERS.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class RefusedAddressError(Exception):
     """We do not connect to this address. The message tells its owner why."""
 
 
-def read_url(text: str, *, allow_http: bool = False) -> SplitResult:
+def read_url(text: str, *, allow_http: bool = False, own_servers: Sequence[str] = ()) -> SplitResult:
     """Returns the parts of a URL. Raises RefusedAddressError for a URL that we would never send a request to."""
     longest = LONGEST_DOWNLOAD_URL if allow_http else LONGEST_URL
     if len(text) > longest:
@@ -68,12 +68,14 @@ def read_url(text: str, *, allow_http: bool = False) -> SplitResult:
         host, port = parts.hostname or "", port_of(parts)
     except ValueError:
         raise RefusedAddressError("This is not a valid web address.") from None
+    if parts.username is not None or parts.password is not None:
+        raise RefusedAddressError("Remove the user name and password from the address. Requests are signed instead.")
+    if is_on_server(text, own_servers):
+        return parts
     if parts.scheme != "https" and not (allow_http and parts.scheme == "http"):
         raise RefusedAddressError("The address must start with https://.")
     if not host:
         raise RefusedAddressError("The address has no host name.")
-    if parts.username is not None or parts.password is not None:
-        raise RefusedAddressError("Remove the user name and password from the address. Requests are signed instead.")
     usual = default_port(parts.scheme)
     if port != usual and port < LOWEST_OTHER_PORT:
         raise RefusedAddressError(f"Port {port} is not allowed. Use {usual}, or a port from {LOWEST_OTHER_PORT} up.")
@@ -82,6 +84,19 @@ def read_url(text: str, *, allow_http: bool = False) -> SplitResult:
     if "%" in host:
         raise RefusedAddressError("Do not percent-encode the host name. Use its ASCII form, which begins with xn--.")
     return parts
+
+
+def is_on_server(url: str, servers: Sequence[str]) -> bool:
+    """Returns whether a URL has the scheme, host and port of one of `servers`, such as `http://nas:8080`."""
+    try:
+        return _origin(url) in map(_origin, servers)
+    except ValueError:
+        return False
+
+
+def _origin(url: str) -> tuple[str, str | None, int]:
+    parts = urlsplit(url)
+    return parts.scheme, parts.hostname, port_of(parts)
 
 
 def port_of(parts: SplitResult) -> int:
@@ -109,10 +124,13 @@ def is_public(address: str) -> bool:
     return found in UNICAST and not any(found in network for network in RESERVED_IPV6)
 
 
-def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> RemoteResponse:
+def post(
+    url: str, body: bytes, headers: Mapping[str, str], *, seconds: float, own_servers: Sequence[str] = ()
+) -> RemoteResponse:
     """Returns the response, whatever its status, without its body. Raises RefusedAddressError or NoAnswerError."""
-    read_url(url)
-    return request("POST", url, body=body, headers=headers, seconds=seconds, check_addresses=_check_addresses)
+    read_url(url, own_servers=own_servers)
+    check = None if is_on_server(url, own_servers) else _check_addresses
+    return request("POST", url, body=body, headers=headers, seconds=seconds, check_addresses=check)
 
 
 def get(url: str, headers: Mapping[str, str], *, seconds: float, max_bytes: int) -> RemoteResponse:

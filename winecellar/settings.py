@@ -254,6 +254,8 @@ ADDRESS_WORKS_EVERY = timedelta(days=1)
 # --- Other notification channels (see docs/hosting/mail.md) ----------------------------------------------------------
 
 CHANNELS_PER_USER = 5  # the most webhooks, chats and push services of one user
+# The operator's own ntfy, Gotify or Home Assistant. Users' channels may reach them, but shops and pasted pages may not.
+ALERT_SERVERS = env.parts("ALERT_SERVERS", parsers.parse_servers, default=[], example="http://192.168.1.20:8080")
 NTFY_TOKEN = env.text("NTFY_TOKEN", default="")  # of an ntfy.sh account; without it, the quota is per IP address
 TELEGRAM_BOT = env.read(  # the name and token of a bot
     "TELEGRAM_BOT", parsers.parse_telegram_bot, default="", example="cellar_bot:12345:AAE-your-token"

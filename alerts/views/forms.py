@@ -12,6 +12,7 @@ from typing import Any
 from zoneinfo import available_timezones
 
 from django import forms
+from django.conf import settings
 from django.utils import timezone
 
 from alerts import labels
@@ -279,4 +280,6 @@ class ChannelForm(forms.Form):
         """Lists the available chat and push `services` in the help text."""
         super().__init__(*args, **options)
         text = labels.WEBHOOK_OR_SERVICE_HELP if services else labels.WEBHOOK_HELP
+        if services and settings.ALERT_SERVERS:
+            text += f" {labels.OWN_SERVER_HELP}"
         self.fields["address"].help_text = text.format(services=", ".join(services))

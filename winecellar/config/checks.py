@@ -71,6 +71,6 @@ def check_private_servers(**_: Any) -> Iterable[CheckMessage]:
     if settings.ALLOWED_PRIVATE_SERVERS:
         yield Error(
             "ALLOWED_PRIVATE_SERVERS is set, so users and merchants can send requests into your network.",
-            hint="Remove the variable. It is meant for tests and the demo.",
+            hint="Remove the variable. It is meant for tests and the demo. For your own ntfy, use ALERT_SERVERS.",
             id="jobs.E021",
         )

@@ -36,6 +36,14 @@ def parse_http_url(url: str) -> str:
     return url.rstrip("/")
 
 
+def parse_servers(urls: list[str]) -> list[str]:
+    """Refuses paths and wildcards, which would seem to allow less or more than they do."""
+    servers = [parse_http_url(url) for url in urls]
+    if any(re.search(r"[/?#@*]", server.partition("://")[2]) for server in servers):
+        raise ValueError("Must be addresses of single servers, without a path or password, separated by commas.")
+    return servers
+
+
 def parse_email_address(text: str) -> str:
     """Accepts “Name <address>”, and a name without a domain, which a mail server on this machine may know."""
     if text and not _is_one_address(text):

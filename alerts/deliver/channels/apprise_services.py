@@ -1,8 +1,8 @@
 """Sends notifications to chat and push services with Apprise.
 
-Accepts only services whose host is fixed in Apprise's code, so that nobody can choose a host on our network; no
-options, which could read a file, disable certificate checks or extend a timeout; and no redirects. Apprise is optional:
-without it no service can be added, and deliveries to existing ones fail.
+Accepts only services whose host is fixed in Apprise's code or named in settings.ALERT_SERVERS, so that nobody can
+choose another host on our network; no options, which could read a file, disable certificate checks or extend a timeout;
+and no redirects. Apprise is optional: without it no service can be added, and deliveries to existing ones fail.
 """
 
 from __future__ import annotations
@@ -10,11 +10,13 @@ from __future__ import annotations
 import re
 from importlib.util import find_spec
 from typing import Any
+from urllib.parse import urlsplit
 
 from django.conf import settings
 
 from alerts import labels
 from alerts.deliver.channels import apprise_limits, plain_text
+from security import safe_http
 
 if find_spec("apprise") is not None:
     import apprise as installed
@@ -31,8 +33,17 @@ SERVICES = {
     "slack": ("Slack", {"slack.com", "hooks.slack.com"}),
     "tgram": ("Telegram", {"api.telegram.org"}),
 }
+# By scheme: the services whose address names their server. The schemes that end with an s use https.
+SELF_HOSTED = {
+    "gotify": "Gotify",
+    "gotifys": "Gotify",
+    "hassio": "Home Assistant",
+    "hassios": "Home Assistant",
+    "ntfy": "ntfy",
+    "ntfys": "ntfy",
+}
 LONGEST_ADDRESS = 500
-_ADDRESS = re.compile(r"([a-z]+)://[A-Za-z0-9@/_:.#+=-]+")
+_ADDRESS = re.compile(r"([a-z]+)://[A-Za-z0-9@/_:.#+=\[\]-]+")
 # The topics that we create. With others, users could post to topics that are reserved for the site's ntfy account.
 _OUR_TOPIC = re.compile(r"ntfy://winecellar-[0-9a-f]+")
 
@@ -51,28 +62,61 @@ def read_address(text: str) -> str:
     if installed is None:
         raise RefusedServiceError(labels.HTTPS_ONLY)
     scheme = text.partition("://")[0]
-    if scheme not in SERVICES:
-        *others, last = (f"{each}://" for each in ("https", *SERVICES))
+    if scheme not in SERVICES and scheme not in SELF_HOSTED:
+        schemes = {*SERVICES, *SELF_HOSTED} if settings.ALERT_SERVERS else {*SERVICES}
+        *others, last = (f"{each}://" for each in ("https", *sorted(schemes)))
         raise RefusedServiceError(labels.UNKNOWN_SCHEME.format(others=", ".join(others), last=last))
     if len(text) > LONGEST_ADDRESS or not _ADDRESS.fullmatch(text):
         raise RefusedServiceError(labels.INVALID_ADDRESS)
-    name = SERVICES[scheme][0]
+    name = SELF_HOSTED.get(scheme) or SERVICES[scheme][0]
     service = _open(text)
     if service is None:
         raise RefusedServiceError(labels.INVALID_FOR_SERVICE.format(service=name))
-    if getattr(service, "mode", "") == "private":  # a self-hosted ntfy
-        raise RefusedServiceError(labels.SELF_HOSTED.format(service=name))
+    if _is_self_hosted(scheme, service):
+        _check_server(service)
+    elif name == "ntfy":
+        _check_public_topic(text)
+        return "ntfy.sh"
     return name
 
 
 def send(address: str, *, title: str, text: str) -> bool:
-    """Returns whether the service accepted the message, which it shows as plain text. Raises ServiceRateLimitError."""
+    """Returns whether the service accepted the message, which it shows as plain text.
+
+    Raises ServiceRateLimitError, or RefusedServiceError for a server that the operator no longer allows.
+    """
     scheme = address.partition("://")[0]
     if settings.NTFY_TOKEN and _OUR_TOPIC.fullmatch(address):
         address += f"?mode=cloud&auth=token&token={settings.NTFY_TOKEN}"
     service = _open(address)
+    if service is None:
+        return False
+    if _is_self_hosted(scheme, service):
+        _check_server(service)
     title, text = plain_text.escape_title(scheme, title), plain_text.escape_body(scheme, text)
-    return service is not None and apprise_limits.notify(service, title=title, text=text)
+    return apprise_limits.notify(service, title=title, text=text)
+
+
+def _is_self_hosted(scheme: str, service: Any) -> bool:
+    is_ntfy_sh = getattr(service, "mode", "") == "cloud"
+    return scheme in SELF_HOSTED and not is_ntfy_sh
+
+
+def _check_server(service: Any) -> None:
+    """Checks the server that Apprise has read from the address, since another parser might read another one."""
+    protocol = "https" if service.secure else "http"
+    port = "" if service.port is None else f":{service.port}"
+    server = f"{protocol}://{service.host}{port}"
+    if not safe_http.is_on_server(server, settings.ALERT_SERVERS):
+        raise RefusedServiceError(labels.SERVER_NOT_ALLOWED.format(server=server))
+
+
+def _check_public_topic(address: str) -> None:
+    """Refuses `ntfy://nas:8080`. Without a topic, Apprise would publish on ntfy.sh, in the topic “nas”."""
+    topic = address.partition("://")[2].rstrip("/").lower()
+    own_hosts = [urlsplit(server).hostname for server in settings.ALERT_SERVERS]
+    if ":" in topic or topic in own_hosts:
+        raise RefusedServiceError(labels.TOPIC_MISSING)
 
 
 def _open(address: str) -> Any:

@@ -245,7 +245,11 @@ def perform(task: Task) -> ChannelResult:
     try:
         with tracing.client_span("POST", **{"http.request.method": "POST"}):
             response = safe_http.post(
-                task.url, task.body, task.headers, seconds=settings.CHANNEL_TIMEOUT.total_seconds()
+                task.url,
+                task.body,
+                task.headers,
+                seconds=settings.CHANNEL_TIMEOUT.total_seconds(),
+                own_servers=settings.ALERT_SERVERS,
             )
     except safe_http.RefusedAddressError as error:
         return ChannelResult(AttemptResult.FAILED, str(error))
@@ -271,6 +275,8 @@ def _push(task: PushMessage) -> ChannelResult:
     try:
         with tracing.client_span("push"):
             is_delivered = apprise_services.send(task.address, title=task.title, text=task.text)
+    except apprise_services.RefusedServiceError as error:
+        return ChannelResult(AttemptResult.FAILED, str(error))
     except ServiceRateLimitError as error:
         return ChannelResult(AttemptResult.FAILED, labels.SERVICE_RATE_LIMIT, error.retry_after, is_rate_limit=True)
     if is_delivered:

@@ -9,11 +9,12 @@ import html
 import re
 from urllib.parse import quote
 
-CHATS = {"discord", "slack", "tgram"}  # by Apprise's scheme; push services show text as it is
+MARKDOWN = {"discord", "hassio", "hassios"}  # by Apprise's scheme
+CHATS = {*MARKDOWN, "slack", "tgram"}  # push services show text as it is
 INVISIBLE = "\u200b"  # a zero-width space
 # Chats turn these into mentions, commands and links by themselves, and have no escape for it.
 AUTOMATIC = re.compile(r"@|:(?=//)|(?<!\S)/(?=\w)|(?<=\w)\.(?=[^\W\d]{2})|(?<=\d)\.(?=\d+\.\d)")
-DISCORD_MARKUP = re.compile(r"[\\*_~`|\[\]<>#]|^-")
+MARKUP = re.compile(r"[\\*_~`|\[\]<>#]|^-")
 LINK = re.compile(r"https?://\S+")
 
 
@@ -31,8 +32,8 @@ def escape_body(scheme: str, body: str) -> str:
 
 def _escape(scheme: str, text: str) -> str:
     text = AUTOMATIC.sub(rf"\g<0>{INVISIBLE}", text)
-    if scheme == "discord":
-        return DISCORD_MARKUP.sub(r"\\\g<0>", text)
+    if scheme in MARKDOWN:
+        return MARKUP.sub(r"\\\g<0>", text)
     return html.escape(text, quote=False) if scheme == "tgram" else text  # Apprise escapes for Slack
 
 

@@ -55,7 +55,7 @@ def _notify_owner(user_id: int, notice: str, **context: str) -> None:
 def add_webhook(*, user_id: int, url: str, now: datetime) -> tuple[Channel, str]:
     """Returns the channel and its signing secret, which is not shown again."""
     try:
-        parts = safe_http.read_url(url)
+        parts = safe_http.read_url(url, own_servers=settings.ALERT_SERVERS)
     except safe_http.RefusedAddressError as error:
         raise ChannelRefusedError(str(error)) from error
     secret = secrets.token_bytes(SECRET_BYTES)
