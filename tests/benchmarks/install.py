@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 from winecellar.embedded_postgres import ROOT
@@ -25,6 +26,9 @@ SECONDS = 600
 # django-ox uses Python 3.12's type parameters in a few signatures, and nothing else that needs more than Python 3.11.
 OX, OX_SYNTAX = "django-ox", (3, 12)
 NEWEST_FIRST = ("python3.14", "python3.13", "python3.12")
+# dj-queue needs Django 6, so the backends that are compared with it share a second virtualenv.
+DJANGO_6_PYTHON = HOME / "django-6" / "bin" / "python"
+DJANGO_6_PINS = ("Django==6.1.4", "dj-queue==0.14.2")
 
 
 def install() -> dict[str, str]:
@@ -46,6 +50,20 @@ def install_django_peers() -> str:
     """Installs the two backends of Django's Tasks API, and the group with their driver. Returns what went wrong."""
     wanted = [group for group in groups() if name_of(group[0]) in ("procrastinate", "django-tasks-db", OX)]
     return "; ".join(f"{name}: {reason}" for name, reason in _install_python(wanted).items() if reason)
+
+
+def install_with_django_6() -> str:
+    """Installs dj-queue, django-ox and what our queue needs. Returns what went wrong."""
+    if not DJANGO_6_PYTHON.exists():
+        from_pyenv = sorted(Path.home().glob(".pyenv/versions/3.1[2-4]*/bin/python"), reverse=True)
+        python = next((name for name in (*NEWEST_FIRST, *map(str, from_pyenv)) if not _run([name, "-V"])), None)
+        if python is None:
+            return "Django 6 needs Python 3.12 or later"
+        if failed := _run([python, "-m", "venv", DJANGO_6_PYTHON.parents[1]]):
+            return failed
+    ours = tomllib.loads((ROOT / "jobs" / "pyproject.toml").read_text())["project"]["dependencies"]
+    pinned = [each for group in groups() for each in group if name_of(each) in (OX, "psycopg")]
+    return _run([DJANGO_6_PYTHON, "-m", "pip", "install", "-q", *DJANGO_6_PINS, *pinned, *ours])
 
 
 def groups() -> list[list[str]]:

@@ -4,6 +4,7 @@ gate      the table that no claim passes while the driver has locked it; the clo
 left      SQL that tells whether any of {count} jobs is unfinished
 slow      drain at most this many jobs, since thousands per minute would take hours
 package   its name in peers.txt or package.json; ours has none
+checkout  where our own code comes from
 """
 
 from __future__ import annotations
@@ -30,6 +31,7 @@ class System:
     package: str = ""
     slow: int | None = None
     no_bulk: bool = False  # without a bulk call it adds single jobs in one transaction
+    checkout: Path = HERE.parents[1]
 
     @property
     def command(self) -> list[str]:
@@ -49,7 +51,7 @@ class System:
 
     @property
     def folder(self) -> Path:
-        return HERE.parents[1] if not self.package else HERE / "peers"
+        return self.checkout if not self.package else HERE / "peers"
 
 
 def _unless(table: str, condition: str = "true") -> str:

@@ -19,7 +19,6 @@ from dataclasses import dataclass, field
 from tests.benchmarks import install, measure, server
 from tests.benchmarks.process import BenchError, database_of
 from tests.benchmarks.systems import SYSTEMS, System
-from winecellar.embedded_postgres import ROOT
 
 IDLE_TASKS, IDLE_RATE = 40, 7.0  # per second; out of step with the peers' polls
 APPLICATION = "bench-worker"
@@ -29,7 +28,7 @@ PREPARED, QUERY, THREE_THREADS = {"BENCH_BINDING": "1"}, {"BENCH_QUERY": "1"}, {
 class OurBackend(System):
     @property
     def command(self) -> list[str]:
-        return ["env", f"PYTHONPATH={ROOT}", sys.executable, str(install.HERE / "peers" / self.script)]
+        return ["env", f"PYTHONPATH={self.checkout}", sys.executable, str(install.HERE / "peers" / self.script)]
 
 
 OX, TASKS_DB = SYSTEMS["django-ox"], SYSTEMS["django-tasks-db"]

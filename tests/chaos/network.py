@@ -1,4 +1,4 @@
-"""Simulates network failures between a process and Postgres with a TCP proxy.
+"""Simulates distance and network failures between a process and Postgres with a TCP proxy.
 
     lose replies    drops the next response of each connection, then closes it: was the statement committed?
     reset           resets every connection
@@ -15,7 +15,9 @@ import socket
 import struct
 import threading
 import time
+from collections.abc import Iterator
 from contextlib import suppress
+from queue import SimpleQueue
 
 WELL = "well"
 SLOW_SECONDS = 2.0
@@ -24,10 +26,16 @@ RESET = struct.pack("ii", 1, 0)
 
 
 class Network:
-    """Forwards everything while `mode` is WELL. Each direction of a connection has its own thread."""
+    """Forwards everything while `mode` is WELL. Each direction of a connection has its own thread.
 
-    def __init__(self, target: str) -> None:
+    Each response takes `delay` seconds. `round_trips` counts how often a client has begun to wait for one.
+    """
+
+    def __init__(self, target: str, *, delay: float = 0.0) -> None:
         self.mode = WELL
+        self.round_trips = 0
+        self._delay = delay
+        self._unanswered: set[socket.socket] = set()
         self._target = target
         self._listener = socket.create_server(("127.0.0.1", 0), backlog=128)
         self.port = int(self._listener.getsockname()[1])
@@ -70,14 +78,18 @@ class Network:
                 server.close()
                 _reset(client)
                 continue
+            with suppress(OSError):
+                client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as Postgres does
             with self._lock:
                 self._open.add(client)
             for source, sink, back in ((client, server, False), (server, client, True)):
                 threading.Thread(target=self._forward, args=(source, sink, back), daemon=True).start()
 
     def _forward(self, source: socket.socket, sink: socket.socket, back: bool) -> None:
+        packets = _receive_late(source, self._delay) if back and self._delay else _receive(source)
         try:
-            while data := source.recv(65_536):
+            for data in packets:
+                self._count(sink if back else source, is_response=back)
                 if source in self._hung:
                     continue
                 mode = self.mode
@@ -103,7 +115,16 @@ class Network:
             with self._lock:
                 self._open.discard(source)
                 self._open.discard(sink)
+                self._unanswered.discard(source)
             source.close()
+
+    def _count(self, client: socket.socket, *, is_response: bool) -> None:
+        with self._lock:
+            if is_response:
+                self._unanswered.discard(client)
+            elif client not in self._unanswered:
+                self._unanswered.add(client)
+                self.round_trips += 1
 
     def _swallow(self, source: socket.socket) -> None:
         """Drops everything until the network is back or the sender gives up."""
@@ -112,6 +133,28 @@ class Network:
             with suppress(TimeoutError):
                 if not source.recv(65_536):
                     return
+
+
+def _receive(source: socket.socket) -> Iterator[bytes]:
+    with suppress(OSError):
+        while data := source.recv(65_536):
+            yield data
+
+
+def _receive_late(source: socket.socket, delay: float) -> Iterator[bytes]:
+    """Yields each packet `delay` seconds after its arrival. A thread reads on, so that the delays do not add up."""
+    under_way: SimpleQueue[tuple[float, bytes] | None] = SimpleQueue()
+
+    def read() -> None:
+        for data in _receive(source):
+            under_way.put((time.monotonic() + delay, data))
+        under_way.put(None)
+
+    threading.Thread(target=read, daemon=True).start()
+    while packet := under_way.get():
+        due_at, data = packet
+        time.sleep(max(due_at - time.monotonic(), 0.0))
+        yield data
 
 
 def _reset(sock: socket.socket) -> None:
