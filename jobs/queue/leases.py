@@ -8,17 +8,18 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any, NamedTuple
 
 from jobs.conf import settings
 from jobs.lib.database import (
     DEFAULT_SETTINGS,
     INDEX_SETTINGS,
-    execute,
     fetch_by_index,
     fetch_in_index_order,
     fetch_tuples,
+    pipelined,
     run_prepared,
 )
 from jobs.messages import OWN_MAX_ATTEMPTS, PRIORITY, Message, dumps
@@ -95,7 +96,7 @@ claimed AS (
                 'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> {WORKER_SHIFT})))) END
     FROM token
     WHERE d.ctid = ANY (ARRAY({{taken}}))
-    RETURNING d.id, d.message_id, d.published_at, d.receive_count
+    RETURNING d.id, d.message_id, d.published_at, d.receive_count, d.event_id
 )
 SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NULL::int,
        jsonb_build_object(
@@ -106,6 +107,11 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
                         ORDER BY id LIMIT 1),
            'xmin', pg_snapshot_xmin(pg_current_snapshot())::text::bigint,
            'xid', CASE WHEN EXISTS (SELECT FROM claimed) THEN pg_current_xact_id()::text::bigint END,
+           'processed', ARRAY(
+               SELECT event_id FROM claimed CROSS JOIN LATERAL (
+                   SELECT FROM processed_messages
+                   WHERE consumer_name = (SELECT name FROM jobs_subscription WHERE id = %(subscription)s)
+                     AND event_id = claimed.event_id OFFSET 0) ledger),
            'suspect_crashes', head.suspect_crashes
        )::text AS claim
 FROM token, (
@@ -134,11 +140,13 @@ class Claim(HeldDeliveries):
     """Messages leased to us under one token, in the order in which they should begin.
 
     `suspect_crashes`: the lowest number of crashes among the suspects that wait; None if there are none.
+    `processed`: the event ids of those messages that the ledger had already.
     """
 
     messages: list[Message]
     scan: ScanResult
     suspect_crashes: int | None = None
+    processed: frozenset[str] = frozenset()
 
 
 def claim(
@@ -176,7 +184,7 @@ def claim(
         messages = read_messages(rows)
     found = json.loads(claimed)
     scan = ScanResult(found["count"], found["first_id"], None, found["xmin"], found["xid"])
-    return Claim(partition, found["token"], messages, scan, found["suspect_crashes"])
+    return Claim(partition, found["token"], messages, scan, found["suspect_crashes"], frozenset(found["processed"]))
 
 
 # Limits the waits of a handler's code in the open transaction. The leases of other effects are not renewed meanwhile.
@@ -191,77 +199,65 @@ def limit_waits(*, for_ack: bool = False, seconds_left: float = math.inf) -> Non
     run_prepared(sql, {"lock": f"{limit / 10:.0f}ms", "statement": f"{statement_limit:.0f}ms"})
 
 
-# Deletes the deliveries that are still ours, and writes the ledger.
+# Deletes the deliveries that are still ours, and writes the ledger. That has neither retries nor duplicates, so such
+# deliveries get a row of their own.
 ACK = f"""
 WITH deleted AS (
     DELETE FROM jobs_delivery
-    WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY(%(ids)s) AND lease_token = %(token)s
-    RETURNING event_id
+    WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s::bigint[])
+      AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint
+    RETURNING event_id, receive_count, first_received_at, failures
 ),
 fresh AS (
     INSERT INTO processed_messages (consumer_name, event_id)
-    SELECT %(consumer)s, event_id FROM deleted
+    SELECT %(consumer)s::text, event_id FROM deleted
     ON CONFLICT DO NOTHING RETURNING event_id
-)
-SELECT (SELECT count(*) FROM deleted),
-       CASE WHEN (SELECT count(*) FROM fresh) < %(expected)s
-            THEN (SELECT coalesce(array_agg(event_id), '{{}}') FROM fresh) END,
-       {DEFAULT_SETTINGS}
+),
+past AS (
+    INSERT INTO jobs_past_delivery (subscription_name, event_id, settled_at, suppressed, receive_count,
+                                    first_received_at, failures)
+    SELECT %(consumer)s::text, event_id, clock_timestamp(), false, receive_count, first_received_at,
+           coalesce(failures, '[]')
+    FROM deleted WHERE receive_count > 1
+    UNION ALL
+    SELECT %(consumer)s::text, event_id, clock_timestamp(), true, receive_count, NULL, '[]'
+    FROM deleted WHERE event_id NOT IN (SELECT event_id FROM fresh)
+),
+recorded AS ({{record}})
+SELECT (SELECT count(*) FROM deleted), ARRAY(SELECT event_id FROM fresh), {DEFAULT_SETTINGS}
 """  # noqa: S608
 
 
+class RecordStatement(NamedTuple):
+    """Writes results as a part of their acknowledgement. It must write only those whose `event_id` is in `fresh`."""
+
+    sql: str
+    parameters: Mapping[str, Any]
+
+
+NO_RECORD = RecordStatement("SELECT", {})
+
+
 def ack(
-    claim: Claim, consumer: str, messages: Sequence[Message], *, seconds_left: float = math.inf
-) -> tuple[int, set[str] | None]:
-    """Acknowledges messages. Call it in the transaction that records their effects.
+    held: Sequence[tuple[Claim, Message]],
+    consumer: str,
+    *,
+    record: RecordStatement = NO_RECORD,
+    seconds_left: float = math.inf,
+) -> tuple[int, set[str]]:
+    """Acknowledges messages of one partition. Call it in the transaction that records their effects, or pass `record`.
 
-    Returns how many deliveries were still ours, and the event ids that are new to the ledger, or None if all are.
+    Outside a transaction, it takes one round trip. Returns how many deliveries were still ours, and the event ids that
+    are new to the ledger.
     """
-    parameters = {
-        **claim.partition._asdict(),
-        "token": claim.token,
-        "consumer": consumer,
-        "expected": len(messages),
-        "ids": [message.id for message in messages],
-    }
-    limit_waits(for_ack=True, seconds_left=seconds_left)
-    count, fresh, *_ = run_prepared(ACK, parameters).fetchone()
-    return count, None if fresh is None else set(fresh)
-
-
-ALREADY_PROCESSED = "SELECT event_id FROM processed_messages WHERE consumer_name = %s AND event_id = ANY(%s)"
-
-
-def already_processed(consumer: str, messages: Sequence[Message]) -> set[str]:
-    """Returns which of these events this consumer has processed already."""
-    rows = fetch_tuples(ALREADY_PROCESSED, [consumer, [message.event_id for message in messages]])
-    return {event_id for (event_id,) in rows}
-
-
-# The ledger has no retries, so deliveries that needed some get a row of their own.
-RECORD_RETRIED = """
-INSERT INTO jobs_past_delivery (subscription_name, event_id, settled_at, suppressed, receive_count, first_received_at,
-                                failures)
-SELECT %(consumer)s, event_id, clock_timestamp(), false, receive_count, first_received_at, coalesce(failures, '[]')
-FROM jobs_delivery
-WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY(%(ids)s) AND lease_token = %(token)s
-"""
-
-
-def record_retried(claim: Claim, consumer: str, messages: Sequence[Message]) -> None:
-    """Records the earlier receives of messages that were retried. Call it before `ack`, in the same transaction."""
-    retried = [message.id for message in messages if message.receive_count > 1]
-    if not retried:
-        return
-    execute(
-        RECORD_RETRIED,
-        {
-            "consumer": consumer,
-            **claim.partition._asdict(),
-            "token": claim.token,
-            "ids": retried,
-        },
-    )
+    (partition,) = {claim.partition for claim, _ in held}
+    tokens = {message.id: claim.token for claim, message in held}
+    parameters = {**partition._asdict(), "consumer": consumer, "ids": list(tokens), "tokens": dumps(tokens)}
+    with pipelined():
+        limit_waits(for_ack=True, seconds_left=seconds_left)
+        cursor = run_prepared(ACK.format(record=record.sql), {**record.parameters, **parameters})
+    count, fresh, *_ = cursor.fetchone()
+    return count, set(fresh)
 
 
 RENEW = """

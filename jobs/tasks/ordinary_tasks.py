@@ -15,6 +15,7 @@ import structlog
 
 from jobs.errors import ChildDiedError
 from jobs.messages import Message
+from jobs.queue.leases import RecordStatement
 from jobs.tasks import attempts, backport, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.tasks.bookkeeping import StartedTask, class_path, note_failure, note_starts
@@ -34,7 +35,7 @@ def make_handler(*, processes: int, threads: int, time_limit: timedelta) -> InCh
     return InChildren(
         note_starts,
         partial(perform, time_limit=time_limit),
-        record,
+        record_statement=record_statement,
         at_once=processes * threads,
         time_limit=time_limit,
         threads=threads,
@@ -68,8 +69,8 @@ def perform(started: StartedTask, *, time_limit: timedelta) -> Performed:
     return Performed(succeeded.success, is_announced=is_unobserved)
 
 
-def record(pairs: Sequence[tuple[Message, Performed | None]]) -> None:
-    store.succeed([performed.success for _, performed in pairs if performed])
+def record_statement(results: Sequence[Performed | None]) -> RecordStatement:
+    return store.succeed_with_ack([performed.success for performed in results if performed])
 
 
 def record_failure(message: Message, error: BaseException, is_final: bool) -> None:

@@ -11,6 +11,7 @@ from django.db import connection
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import NewMessage, dumps
 from jobs.outbox import PUBLISHING, REACHED, write_messages
+from jobs.queue.leases import RecordStatement
 
 
 class TaskRow(NamedTuple):
@@ -99,12 +100,15 @@ def undo_start(event_ids: Sequence[str]) -> None:
     execute(UNDO_START, [list(event_ids)])
 
 
-# With the ids as a list of their own, the planner knows how few they are.
-SUCCEED = """
-UPDATE jobs_task_result r SET status = 'SUCCESSFUL', finished_at = done.finished_at, return_value = done.return_value
-FROM jsonb_to_recordset(%(rows)s::jsonb) AS done (event_id text, finished_at timestamptz, return_value text)
-WHERE r.event_id = done.event_id AND r.event_id = ANY (%(ids)s)
+_SUCCEED = """
+UPDATE jobs_task_result r
+SET status = 'SUCCESSFUL', finished_at = (successes -> r.event_id ->> 0)::timestamptz,
+    return_value = successes -> r.event_id ->> 1
+FROM (SELECT %(successes)s::jsonb AS successes) given
+WHERE r.event_id = ANY ({event_ids}) AND successes ? r.event_id
 """
+SUCCEED = _SUCCEED.format(event_ids="%(ids)s")
+SUCCEED_WITH_ACK = _SUCCEED.format(event_ids="ARRAY(SELECT event_id FROM fresh)")
 
 
 class TaskSuccess(NamedTuple):
@@ -114,7 +118,15 @@ class TaskSuccess(NamedTuple):
 
 
 def succeed(successes: Sequence[TaskSuccess]) -> None:
-    execute(SUCCEED, {"rows": dumps(successes), "ids": [each.event_id for each in successes]})
+    execute(SUCCEED, {"successes": _by_event_id(successes), "ids": [each.event_id for each in successes]})
+
+
+def succeed_with_ack(successes: Sequence[TaskSuccess]) -> RecordStatement:
+    return RecordStatement(SUCCEED_WITH_ACK, {"successes": _by_event_id(successes)})
+
+
+def _by_event_id(successes: Sequence[TaskSuccess]) -> str:
+    return dumps({each.event_id: [each.finished_at, each.return_value] for each in successes})
 
 
 # The start of an atomic task was rolled back, so its attempt is noted here.

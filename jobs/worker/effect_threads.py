@@ -26,8 +26,9 @@ from jobs.lib import contexts
 from jobs.lib.database import close_connection
 
 IDLE_SECONDS = 2.0
-# For so long after a connection has answered, a look at its socket replaces the round trip before each effect.
-TRUST_SECONDS = 0.25
+# For so long after a connection has answered, a look at its socket replaces the round trip before each effect. Only a
+# silent failover escapes that look, and a worker claims nothing for far longer after one.
+TRUST_SECONDS = 2.0
 Work = tuple[Future[Any], Callable[[], Any]]
 
 

@@ -56,9 +56,10 @@ class Effect:
         self.stage, self.error = Stage.FAILED, error
 
 
-def in_groups(effects: list[Effect]) -> list[list[Effect]]:
-    """Returns the effects that go to a handler together: those of one claim, unless they go alone."""
+def in_groups(effects: list[Effect], *, across_claims: bool = False) -> list[list[Effect]]:
+    """Returns the effects that go to a handler together: those of one claim or partition, unless they go alone."""
     groups: dict[object, list[Effect]] = {}
     for effect in effects:
-        groups.setdefault(effect if effect.alone else effect.claim.token, []).append(effect)
+        shared = effect.claim.partition if across_claims else effect.claim.token
+        groups.setdefault(effect if effect.alone else shared, []).append(effect)
     return list(groups.values())

@@ -73,7 +73,7 @@ class ExternalConsumer:
         self.activity = Activity()
         handler = cast(External, route.handler)
         self._shortage = ShortageLimit(handler.at_once)
-        runner = self._make_runner(handler)
+        runner = self._runner = self._make_runner(handler)
         self.executor = ExternalExecutor(route, handler, runner, self.activity, pauses=host.mode is not Mode.DRAIN)
         # A worker may have started just after an outage. The one that asks for an isolated process has waited already.
         self._contact = Contact(since=time.monotonic() if host.mode is Mode.WORKER else float("-inf"))
@@ -112,7 +112,9 @@ class ExternalConsumer:
         until_next_poll = self.poller.poll()
         controls = self.poller.controls(self.subscription)
         free = self._free_slots(controls)
-        if not free:
+        # A worker whose tasks turn out long must not prefetch again what it has just put back.
+        ahead = self._room_ahead(free, controls) if free or ended else 0
+        if not free and not ahead:
             self.executor.wait_for_any(longest)
             return 0.0
         idle_wait = 0.0 if ended else min(until_next_poll, longest) if self.executor.count else until_next_poll
@@ -129,13 +131,15 @@ class ExternalConsumer:
         if partition is None:
             return idle_wait
         is_probe, has_more = circuit is CircuitState.HALF_OPEN, True
+        claimed_at = time.monotonic()
         try:
             if is_probe and not self.executor.breaker.take_probe():
                 return 0.0  # another worker has it, and the circuit is open for us the next time
-            has_more = self._claim(partition, 1 if is_probe else free, controls, is_probe=is_probe)
+            has_more = self._claim(partition, 1 if is_probe else free, ahead, controls, is_probe=is_probe)
         finally:
             self.partitions.release(partition, has_more=has_more)
-        self.executor.begin_claimed()
+        self.executor.begin_and_settle()
+        self._runner.note_claim(time.monotonic() - claimed_at)
         self.executor.wait_for_all(settings.EXTERNAL_SETTLE_TOGETHER.total_seconds())
         return 0.0
 
@@ -155,20 +159,26 @@ class ExternalConsumer:
             self._shortage.note_refusal(outage.out_of_connections_at, running=self.executor.count)
         return self.executor.free_slots(self._concurrency(controls))
 
+    def _room_ahead(self, free: int, controls: Subscription) -> int:
+        """Returns how many messages to prefetch. None under a lowered limit, or while a suspect needs a free slot."""
+        is_limited = self._concurrency(controls) is not None or self.host.mode is Mode.ISOLATED
+        if is_limited or self._with_suspects or not self.partitions.has_work():
+            return 0
+        return self._runner.room_ahead(free, self.executor.count)
+
     def _concurrency(self, controls: Subscription) -> int | None:
         """Returns the lower of the operator's limit and that of a shortage of connections, if there is any."""
         limits = (controls.concurrency, self._shortage.concurrency(time.monotonic()))
         return min((limit for limit in limits if limit is not None), default=None)
 
-    def _claim(self, partition: Partition, free: int, controls: Subscription, *, is_probe: bool) -> bool:
+    def _claim(self, partition: Partition, free: int, ahead: int, controls: Subscription, *, is_probe: bool) -> bool:
         """Claims new messages, or one suspect. Returns whether to look at the partition again at once."""
-        ahead = self.executor.room_ahead(free, self._concurrency(controls))
         allowed = limit_to_rate(partition, free + ahead, controls)
         count = min(allowed, free)
         is_isolated = self.host.mode is Mode.ISOLATED
         takes_suspect = (is_isolated or partition in self._with_suspects) and self._contact.is_steady()
         self._with_suspects.discard(partition)
-        if not count or (is_isolated and not takes_suspect):
+        if not allowed or (is_isolated and not takes_suspect):
             return False
         server = self.partitions.server
         claim = leases.claim(
@@ -192,7 +202,8 @@ class ExternalConsumer:
                 self._with_suspects.add(partition)
                 return True
             self.host.isolate(self.subscription)
-        return has_more or (takes_suspect and not is_isolated)
+        # A claim without a free slot leaves the tasks that may not be prefetched.
+        return has_more or not free or (takes_suspect and not is_isolated)
 
     def current_work(self) -> dict[str, Any]:
         count = self.executor.count

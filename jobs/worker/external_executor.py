@@ -24,6 +24,7 @@ from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
 from jobs.subscriptions import External, Route
 from jobs.worker import failures
+from jobs.worker.children.handler import InChildren
 from jobs.worker.effect_breaker import EffectBreaker
 from jobs.worker.effects import Effect, Stage, in_groups
 from jobs.worker.handler_calls import (
@@ -77,20 +78,23 @@ class ExternalExecutor:
         self._put_back_not_begun()
         self._renew_leases()
         ended = self._collect()
-        self._record_finished()
-        self.begin_claimed()
+        self.begin_and_settle()
         self._runner.look_for_cancelled(self._in(Stage.RUNNING))
         return ended
 
     def _put_back_not_begun(self) -> None:
         self._forget(self._runner.put_back_not_begun(self._in(Stage.RUNNING)))
 
-    def begin_claimed(self) -> None:
-        """Starts the claimed effects. Settles what has failed, what the ledger has, and what is no longer wanted."""
+    def begin_and_settle(self) -> None:
+        """Starts the claimed effects, and then settles those that have ended or are no longer wanted.
+
+        In this order, since a claim knows only what the ledger had before it.
+        """
         self._forget([effect for effect in self._in(Stage.CLAIMED) if not effect.has_lease])  # taken during an outage
         for group in in_groups(self._in(Stage.CLAIMED)):
             self._prepare(self._screen(group))
-            self._record_finished(among=group)
+        now = time.monotonic()
+        self._record_in_groups([effect for effect in self._in(Stage.FINISHED) if effect.record_at <= now])
         for effect in self._in(Stage.FAILED):
             self._settle_failed(effect)
         if not any(effect.is_probe for effect in self._in(Stage.RUNNING)):
@@ -99,27 +103,26 @@ class ExternalExecutor:
     def _screen(self, group: list[Effect]) -> list[Effect]:
         """Returns the effects of one claim that are to be prepared, and deals with the others."""
         claim = group[0].claim
-        if unknown := [effect for effect in group if effect.message.type not in self.route.message_types]:
-            failures.postpone_unknown_types(claim, self.route, [effect.message for effect in unknown])
-            self._forget(unknown)
         begun = {effect.message.event_id for effect in self._in(Stage.RUNNING, Stage.FINISHED)}
-        runnable = []
-        for effect in (each for each in group if each not in unknown):
-            if self.route.is_beyond_limit(effect.message):
-                effect.fail(failures.WorkerCrashError(self.route.receive_limit_of(effect.message)))
-            elif (
-                effect.message.event_id in begun
-            ):  # such as a repeated redrive: it waits until the ledger has the first
-                settle.put_back(claim, [effect.message], delay=DUPLICATE_DELAY_SECONDS, charged=False)
+        unknown, runnable = [], []
+        for effect in group:
+            message = effect.message
+            if message.type not in self.route.message_types:
+                unknown.append(effect)
+            elif self.route.is_beyond_limit(message):
+                effect.fail(failures.WorkerCrashError(self.route.receive_limit_of(message)))
+            elif message.event_id in claim.processed:
+                effect.finish()
+            elif message.event_id in begun:  # such as a repeated redrive: it waits until the ledger has the first
+                settle.put_back(claim, [message], delay=DUPLICATE_DELAY_SECONDS, charged=False)
                 self._forget([effect])
             else:
-                begun.add(effect.message.event_id)
+                begun.add(message.event_id)
                 runnable.append(effect)
-        processed = leases.already_processed(self.route.name, [each.message for each in runnable]) if runnable else ()
-        for effect in runnable:
-            if effect.message.event_id in processed:
-                effect.finish()
-        return [effect for effect in runnable if effect.stage is Stage.CLAIMED]
+        if unknown:
+            failures.postpone_unknown_types(claim, self.route, [effect.message for effect in unknown])
+            self._forget(unknown)
+        return runnable
 
     def _prepare(self, group: list[Effect]) -> None:
         if not group:
@@ -172,10 +175,8 @@ class ExternalExecutor:
             effect.finish(future.result())
         return len(ended)
 
-    def _record_finished(self, among: list[Effect] | None = None) -> None:
-        now = time.monotonic()
-        due = [each for each in self._in(Stage.FINISHED) if each.record_at <= now and (among is None or each in among)]
-        for group in in_groups(due):
+    def _record_in_groups(self, finished: list[Effect]) -> None:
+        for group in in_groups(finished, across_claims=True):
             self._record(group)
 
     def _record(self, group: list[Effect]) -> None:
@@ -198,22 +199,29 @@ class ExternalExecutor:
             self._forget(group)
 
     def _acknowledge(self, group: list[Effect]) -> None:
-        claim, name, messages = group[0].claim, self.route.name, [effect.message for effect in group]
-        with tracing.settle(name, messages), transaction.atomic():
-            leases.record_retried(claim, name, messages)
-            count, fresh = leases.ack(claim, name, messages, seconds_left=self._record_until - time.monotonic())
-            if fresh is not None and count == len(messages):  # otherwise another worker may record it
-                settle.record_suppressed(name, messages, fresh)
-            recorded = [effect for effect in group if fresh is None or effect.message.event_id in fresh]
-            if recorded:
-                pairs = [(effect.message, effect.result) for effect in recorded]
-                with self._in_handler(group):
-                    call_in_transaction(self.handler.record, pairs, self._activity)
-        for effect in recorded:
-            effect.is_over = True
-        worker_counters.count_applied(claim.partition, messages)
+        name, messages = self.route.name, [effect.message for effect in group]
+        with tracing.settle(name, messages):
+            count, fresh = self._commit_results(group)
+        for effect in group:
+            effect.is_over = effect.message.event_id in fresh
+        worker_counters.count_applied(group[0].claim.partition, messages)
         if count < len(messages):
             log.warning("lease.lost_after_effect", subscription=name, count=len(messages) - count)
+
+    def _commit_results(self, group: list[Effect]) -> tuple[int, set[str]]:
+        """Returns how many deliveries were still ours, and the event ids whose results it has recorded."""
+        held = [(effect.claim, effect.message) for effect in group]
+        seconds_left = self._record_until - time.monotonic()
+        if isinstance(self.handler, InChildren):
+            statement = self.handler.record_statement([effect.result for effect in group])
+            with self._in_handler(group):
+                return leases.ack(held, self.route.name, record=statement, seconds_left=seconds_left)
+        with transaction.atomic():
+            count, fresh = leases.ack(held, self.route.name, seconds_left=seconds_left)
+            if pairs := [(effect.message, effect.result) for effect in group if effect.message.event_id in fresh]:
+                with self._in_handler(group):
+                    call_in_transaction(self.handler.record, pairs, self._activity)
+        return count, fresh
 
     def _retry_record(self, effect: Effect, error: BaseException, *, counts: bool) -> None:
         """Plans the next try after `record` has failed. It has as many tries as a message has receives."""
@@ -323,8 +331,7 @@ class ExternalExecutor:
         """Tries to record the results, unless a handler hangs: it might hang again, and leave no time to give back."""
         if self._in(Stage.FINISHED) and self._activity.leaves_handler_within(AFTER_CUT_SECONDS):
             self._record_until = time.monotonic() + LAST_TRY_SECONDS
-            for group in in_groups(self._in(Stage.FINISHED)):
-                self._record(group)
+            self._record_in_groups(self._in(Stage.FINISHED))
 
     def stop_cancelled(self, event_id: str) -> None:
         """Stops the effect of a cancelled message, unless it runs in a thread. Any thread may call it."""
@@ -337,10 +344,6 @@ class ExternalExecutor:
             at_once = min(at_once, max(int(self.handler.per_second), 1))
         waiting = sum(not effect.has_slot for effect in self._effects)
         return self._runner.free_slots(max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0))
-
-    def room_ahead(self, free: int, concurrency: int | None) -> int:
-        """Returns how many messages a claim may take beyond the `free` slots. With a lowered limit, none."""
-        return self._runner.room_ahead(free, self.count) if concurrency is None else 0
 
     def find_hung(self) -> str | None:
         """Returns the event of an effect that has passed its time limit. Called by the worker's main thread."""

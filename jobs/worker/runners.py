@@ -19,6 +19,9 @@ class Runner(Protocol):
     def begin(self, tasks: list[tuple[Effect, Any]]) -> None:
         """Gives each effect a future for what `perform` makes of its task."""
 
+    def note_claim(self, seconds: float) -> None:
+        """Is called after each claim, with the time that it took to claim and begin its messages."""
+
     def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
         """Puts the messages back that were claimed ahead and will not begin here. Returns their effects."""
 

@@ -75,6 +75,9 @@ class ThreadRunner:
         finally:
             current_effect.on_release = None
 
+    def note_claim(self, seconds: float) -> None:
+        pass
+
     def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
         return []
 

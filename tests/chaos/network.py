@@ -100,11 +100,10 @@ class Network:
                     return  # the response is lost
                 if mode == "slow":
                     time.sleep(SLOW_SECONDS)
-                if back and mode == "byte by byte":
-                    for byte in data[:LONGEST_DRIPPED]:
-                        sink.sendall(bytes([byte]))
-                    data = data[LONGEST_DRIPPED:]
-                sink.sendall(data)
+                dripped = LONGEST_DRIPPED if back and mode == "byte by byte" else 0
+                for byte in data[:dripped]:
+                    sink.sendall(bytes([byte]))
+                sink.sendall(data[dripped:])
         except OSError:
             pass
         finally:

@@ -12,6 +12,7 @@ from alerts.cover import wines
 from alerts.decide import loading
 from jobs.lib import database
 from jobs.queue import leases, ready
+from jobs.tasks import store as task_store
 from pricing.history import daily_store
 from pricing.search import index as search_index
 from winecellar.purchases import emails, transitions
@@ -23,7 +24,8 @@ pytestmark = pytest.mark.django_db(transaction=True)
 # end and stops at the first row.
 STATEMENTS = {
     "partitions with work": ready.READY_PARTITIONS,
-    "ack": leases.ACK,
+    "ack": leases.ACK.format(record=leases.NO_RECORD.sql),
+    "ack of tasks": leases.ACK.format(record=task_store.SUCCEED_WITH_ACK),
     "watched wines": wines.WINES_WITH_OWN_ALERTS,
     "offers": loading.OFFERS,
     "last prices": loading.LAST_PRICES,

@@ -143,7 +143,7 @@ def test_repartitioning_waits_for_running_effects_so_that_their_worker_can_settl
     def finish(running: int) -> None:
         assert not leases.claim(claim.partition, batch=1).messages, "nothing new begins meanwhile"
         with transaction.atomic():
-            acknowledged.append((running, leases.ack(claim, "outside", claim.messages)[0]))
+            acknowledged.append((running, leases.ack([(claim, claim.messages[0])], "outside")[0]))
 
     assert maintenance.repartition(name="outside", partitions=32, on_wait=finish) == 1
     assert acknowledged == [(1, 1)]

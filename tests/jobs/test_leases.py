@@ -95,7 +95,7 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
     match way:
         case "ack":
             with transaction.atomic():
-                assert leases.ack(zombie, "outside", [message]) == (0, set())
+                assert leases.ack([(zombie, message)], "outside") == (0, set())
         case "put_back":
             assert settle.put_back(zombie, [message]) == 0
         case "dead_letter":

@@ -339,7 +339,7 @@ MUTATIONS = [
         "ack without token",
         "I6",
         leasing.a_sleepers_ack_touches_nothing,
-        edit_sql(leases, " AND lease_token = %(token)s", "", "ACK"),
+        edit_sql(leases, " AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint", "", "ACK"),
     ),
     Mutation(
         "put back without token",

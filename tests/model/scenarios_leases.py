@@ -29,7 +29,7 @@ def a_claim_does_not_wait_for_an_acknowledgement() -> None:
     held = claim()
     make_visible()
     with elsewhere() as other:
-        settling = Open(other, lambda: leases.ack(held, "outside", held.messages))
+        settling = Open(other, lambda: leases.ack([(held, message) for message in held.messages], "outside"))
         try:
             with transaction.atomic(), connection.cursor() as cursor:
                 cursor.execute("SET LOCAL lock_timeout = '250ms'")

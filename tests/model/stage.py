@@ -64,8 +64,8 @@ def claim(*, batch: int = 20, suspect_crashes: int = 0) -> leases.Claim:
 def record(held: leases.Claim) -> int:
     """Records the effects of a claim. Returns how many of its deliveries it still owned."""
     with transaction.atomic():
-        count, fresh = leases.ack(held, "outside", held.messages)
-        record_effects([m for m in held.messages if count and (fresh is None or m.event_id in fresh)])
+        count, fresh = leases.ack([(held, message) for message in held.messages], "outside")
+        record_effects([m for m in held.messages if m.event_id in fresh])
     return count
 
 

@@ -11,6 +11,7 @@ from tests.jobs.process_settings import TASKS
 if os.environ["DJANGO_SETTINGS_MODULE"] == __name__:
     socket.setdefaulttimeout(0.5)  # as some projects do; the worker's own sockets must wait for longer
     pace.AHEAD_SECONDS = float(os.environ.get("TEST_AHEAD", pace.AHEAD_SECONDS))
+    pace.QUICK_SECONDS = pace.PLANNED_SECONDS  # so that the quick tasks are quick on a busy machine too
 WORKER_GRACE = timedelta(hours=1)
 OPTIONS = {
     "default": {"MAX_ATTEMPTS": 1},

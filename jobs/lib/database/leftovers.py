@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 import secrets
 import time
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import psycopg
@@ -66,7 +66,8 @@ def _watch_client(connection: Any, **_: Any) -> None:
     session = connection.connection
     # Postgres 13 lacks the setting, and a server on Windows refuses it.
     unsupported = suppress(psycopg.errors.UndefinedObject, psycopg.DataError)
-    with connection.wrap_database_errors, unsupported, session.transaction():  # it may have no autocommit
+    committing = nullcontext() if session.autocommit else session.transaction()
+    with connection.wrap_database_errors, unsupported, committing:
         session.execute(WATCH_CLIENT, [session.info.backend_pid])
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import lru_cache
 from typing import Any, Self
+from weakref import WeakSet
 
 import psycopg
 import structlog
@@ -23,6 +24,7 @@ from jobs.lib.database.errors import StaleSessionError, sqlstate
 from jobs.lib.database.vendor import require_postgres
 
 log = structlog.get_logger(__name__)
+_examined_sessions: WeakSet[object] = WeakSet()
 
 
 def run(sql: str, params: Sequence[Any] | Mapping[str, Any], *, keep_plan: bool = True) -> CursorWrapper:
@@ -77,6 +79,9 @@ def _connect() -> Any:
     database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
     database.close_if_health_check_failed()
     database.ensure_connection()
+    if may_prepare() and database.connection not in _examined_sessions:
+        _allow_preparing(database)
+        _examined_sessions.add(database.connection)
     return database
 
 
@@ -197,14 +202,13 @@ def may_prepare() -> bool:
     return bool(settings.PREPARED_STATEMENTS) and _PreparedStatements.possible
 
 
-def allow_preparing(connection: Any) -> None:
-    """Lets a new session prepare our statements, which Django turns off, unless the project has decided that itself.
+def _allow_preparing(connection: Any) -> None:
+    """Lets a session prepare our statements, which Django turns off, unless the project has decided that itself.
 
     The ORM's queries stay unprepared. A pooler may not keep prepared statements; it shows by its made-up process id.
+    Asking takes a round trip, which only the sessions that run our statements should pay.
     """
     options, session = connection.settings_dict["OPTIONS"], connection.connection
-    if connection.alias != DEFAULT_DB_ALIAS or not may_prepare():
-        return
     if "prepare_threshold" not in options and not options.get("server_side_binding"):
         with connection.wrap_database_errors:
             if session.execute("SELECT pg_backend_pid()").fetchone() == (session.info.backend_pid,):

@@ -116,10 +116,9 @@ def set_session_timeouts(connection: Any, **_: Any) -> None:
 
     They are not sent as options of the connection, because poolers refuse those.
     """
-    database = connection.connection
-    if connection.vendor != "postgresql" or database.info.host.startswith(("/", "@")):
+    database, timeouts = connection.connection, settings.DATABASE_SESSION
+    if not timeouts or connection.vendor != "postgresql" or database.info.host.startswith(("/", "@")):
         return
-    timeouts = settings.DATABASE_SESSION
     calls = ", ".join("set_config(%s, %s, false)" for _ in timeouts)
     with connection.wrap_database_errors:
         database.execute(f"SELECT {calls}", [str(part) for pair in timeouts.items() for part in pair])

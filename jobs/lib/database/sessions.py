@@ -7,7 +7,6 @@ from weakref import WeakSet
 import psycopg
 from django.db import DEFAULT_DB_ALIAS, connections
 
-from jobs.lib.database.pipeline import allow_preparing
 from jobs.lib.database.recovery import set_session_timeouts
 from jobs.lib.database.standby import watch_for_cancelled_waits
 
@@ -30,7 +29,6 @@ def set_up_session(connection: Any, **_: Any) -> None:
     connection.opened_at = time.monotonic()  # for Outage
     if session not in _known_sessions:
         set_session_timeouts(connection)
-        allow_preparing(connection)
         if connection.alias == DEFAULT_DB_ALIAS:
             watch_for_cancelled_waits(session)
         _known_sessions.add(session)

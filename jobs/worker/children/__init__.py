@@ -4,8 +4,8 @@
        └───────────────────────┘ a channel for each task that can run at once
 
 handler     declares what children do for a subscription
-runner      assigns the executor's effects, and claims ahead while they are quick
-pace        decides how far to claim ahead, and how many children to use
+runner      assigns the executor's effects, and puts back those that were prefetched in vain
+pace        decides how many tasks to prefetch, and how many children to use
 pool        hands tasks to slots, which start with the work and end when they are idle
 slot        sends one request at a time to a child, and watches the time limit; line is its end of the channel
 process     starts a child, finds out how it has ended, and ends its sessions in Postgres

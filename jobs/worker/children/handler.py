@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from jobs.messages import Message
+from jobs.queue.leases import RecordStatement
 from jobs.subscriptions import External
 from jobs.worker.effects import Effect, Stage
 
@@ -15,6 +16,7 @@ from jobs.worker.effects import Effect, Stage
 class InChildren(External):
     """An External handler whose `perform` runs in a child. What that takes and returns must suit pickle.
 
+    record_statement  replaces `record`: returns the SQL for these results, so that settling takes one round trip
     threads           how many of the `at_once` effects share a child
     runs_alone        says of what `prepare` returned that it needs a child to itself, whatever `threads` says
     undo_prepare      is called in the transaction that puts back messages whose effects never began
@@ -25,6 +27,7 @@ class InChildren(External):
     needs_conclusion  says of a result whether `conclude` has anything to do. The child waits for the commit then
     """
 
+    record_statement: Callable[[Sequence[Any]], RecordStatement]
     threads: int
     runs_alone: Callable[[Any], bool]
     undo_prepare: Callable[[Sequence[Message]], None]

@@ -6,6 +6,7 @@ others fall idle and their children end.
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections import deque
@@ -22,7 +23,7 @@ from jobs.errors import StoppedError
 from jobs.lib.database.waiting import RefusedConnection
 from jobs.messages import Message
 from jobs.worker.children.handler import InChildren
-from jobs.worker.children.pace import TaskTimes
+from jobs.worker.children.pace import Pace, TaskTimes
 from jobs.worker.children.process import EXIT_SECONDS, ChildProcess, StartChild
 from jobs.worker.children.protocol import ChildAnswer, ConcludeRequest, PerformRequest
 from jobs.worker.children.slot import ChildSlot
@@ -30,7 +31,6 @@ from jobs.worker.failures import note_logged
 
 IDLE_SECONDS = 30.0  # a new child may have to load the project
 INTERRUPT_SECONDS = 2.0  # for killed children to end, in Postgres too
-RECENT_TASKS = 64
 
 
 @dataclass(eq=False)
@@ -42,6 +42,10 @@ class Assignment:
     alone: bool = False
     is_late: bool = False  # no further task can begin, so the one that is unanswered runs
     to_stop: set[str] = field(default_factory=set)  # event ids
+
+    @property
+    def begin_by(self) -> float:
+        return self.request.begin_by if isinstance(self.request, PerformRequest) else math.inf
 
     def unanswered_ids(self) -> set[str]:
         return {message.event_id for message, _ in self.unanswered.copy()}  # the slot's thread may change it
@@ -67,7 +71,7 @@ class ChildPool:
         self._on_change = on_change
         self._on_refusal = on_refusal
         self._changed = threading.Condition()
-        self._waiting: deque[Assignment] = deque()  # rarely any, since claims follow the free slots
+        self._waiting: deque[Assignment] = deque()  # for whichever slot is free first
         self._threads: dict[ChildSlot, threading.Thread] = {}
         self._busy: dict[ChildSlot, Assignment] = {}
         self._idle: dict[ChildSlot, SimpleQueue[Assignment | None]] = {}  # None ends a slot
@@ -75,7 +79,7 @@ class ChildPool:
         self._shared_children: list[ChildProcess] = []
         self._choosing_child = threading.Lock()
         self._is_closed = False
-        self.recent: deque[TaskTimes] = deque(maxlen=RECENT_TASKS)  # whose child could begin the next at once
+        self.pace = Pace()
 
     def submit(self, assignment: Assignment) -> None:
         with self._changed:
@@ -87,6 +91,23 @@ class ChildPool:
                 self._start_slot(assignment)
             else:
                 self._waiting.append(assignment)
+
+    def cancel_late(self) -> None:
+        """Cancels the assignments that have found no slot in time."""
+        self._cancel_waiting(lambda assignment: assignment.begin_by <= time.monotonic())
+
+    def seconds_until_late(self) -> float:
+        with self._changed:
+            return min((each.begin_by for each in self._waiting), default=math.inf) - time.monotonic()
+
+    def _cancel_waiting(self, is_unwanted: Callable[[Assignment], bool]) -> None:
+        with self._changed:
+            unwanted = [assignment for assignment in self._waiting if is_unwanted(assignment)]
+            for assignment in unwanted:
+                self._waiting.remove(assignment)
+                assignment.cancel()
+        if unwanted:
+            self._on_change()
 
     def release(self, future: Future[Any], *, conclude: bool) -> bool:
         """Lets the slot go on that waits until this effect is settled. Returns False if none does."""
@@ -108,6 +129,7 @@ class ChildPool:
     def stop_task(self, event_id: str) -> None:
         """Keeps a task from beginning, or kills its child as soon as it is known to run. Any thread may call it."""
         with self._changed:
+            self._cancel_waiting(lambda assignment: event_id in assignment.unanswered_ids())
             for slot, assignment in self._busy.items():
                 if event_id in assignment.unanswered_ids():
                     assignment.to_stop.add(event_id)
@@ -122,8 +144,7 @@ class ChildPool:
     def interrupt(self) -> None:
         """Cancels what waits, kills what runs, and waits a moment until the futures show that."""
         with self._changed:
-            while self._waiting:
-                self._waiting.pop().cancel()
+            self._cancel_waiting(lambda assignment: True)
             busy = dict(self._busy)
         for slot in busy:  # first all, since they may share children
             slot.is_interrupted = True
@@ -180,17 +201,16 @@ class ChildPool:
                     to_conclude = (message, future, answer)
                 else:
                     future.set_result(answer.result)
-                    times.append(TaskTimes(answer.seconds, answer.cpu_seconds))
+                times.append(TaskTimes(answer.seconds, answer.cpu_seconds))
         except Exception as error:
             if assignment.unanswered and not to_conclude:
                 message, future = assignment.unanswered.popleft()
                 self._log(message, error.with_traceback(None))  # our frames say nothing about the task
                 future.set_exception(error)
         assignment.cancel()
+        self.pace.note_tasks(times, child_goes_on=not (to_conclude or slot.is_spent), now=time.monotonic())
         if to_conclude:
             self._conclude_when_settled(slot, request.subscription, *to_conclude)
-        elif not slot.is_spent:
-            self.recent.extend(times)
 
     def _conclude_when_settled(
         self, slot: ChildSlot, subscription: str, message: Message, future: Future[Any], answer: ChildAnswer
@@ -227,12 +247,15 @@ class ChildPool:
         with self._changed:
             self._busy.pop(slot, None)
             self._changed.notify_all()
+            self.cancel_late()
+            inbox: SimpleQueue[Assignment | None] = SimpleQueue()
             if self._waiting:
-                assignment = self._busy[slot] = self._waiting.popleft()
-                return assignment
-            if self._is_closed:
+                self._busy[slot] = self._waiting.popleft()
+                inbox.put(self._busy[slot])
+            elif self._is_closed:
                 return None
-            inbox = self._idle[slot] = SimpleQueue()
+            else:
+                self._idle[slot] = inbox
         self._on_change()
         with suppress(Empty):
             return inbox.get(timeout=IDLE_SECONDS)

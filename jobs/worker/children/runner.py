@@ -1,7 +1,6 @@
-"""Performs the effects of an InChildren handler in child processes, and claims ahead while they are quick.
+"""Performs the effects of an InChildren handler in child processes, and prefetches as many as pace.py decides.
 
-A claim costs as much as dozens of quick tasks. So it takes more than there are free slots, as pace.py decides from the
-tasks since the last claim. What has not begun after AHEAD_SECONDS is put back for any worker, uncharged.
+What has not begun after AHEAD_SECONDS is put back for any worker, uncharged.
 
 Guarantee: only a first receive is claimed ahead, and only if another would follow it. So if the worker dies, a message
 that has only waited here does not become a dead letter for that.
@@ -52,6 +51,7 @@ class ProcessRunner:
         self._handler = handler
         self._on_change = on_change
         self._children = ChildPool(start_child, handler, self._note_change, on_refusal)
+        self._pace = self._children.pace
         self._has_changed = threading.Event()
         self._last_assignments: list[Assignment] = []
 
@@ -61,13 +61,14 @@ class ProcessRunner:
     def room_ahead(self, free: int, unsettled: int) -> int:
         if self._route.receive_limit == 1:
             return 0
-        wanted = pace.count_ahead(list(self._children.recent), free)
+        if self._pace.are_quick():
+            wanted = self._pace.count_batched(free)
+        else:
+            wanted = self._handler.at_once + self._pace.count_reserve(time.monotonic()) - unsettled - free
         return max(min(wanted, MOST_CLAIMED - unsettled - free), 0)
 
     def begin(self, tasks: list[tuple[Effect, Any]]) -> None:
-        """Assigns tasks round-robin to the free slots, so that they begin in the order of the claim."""
-        recent = list(self._children.recent)
-        self._children.recent.clear()
+        """Assigns tasks so that they begin in the order of the claim: quick ones round-robin, and others singly."""
         ordinary = []
         self._last_assignments = []
         for effect, task in tasks:
@@ -75,11 +76,16 @@ class ProcessRunner:
                 self._last_assignments.append(self._assign([(effect, task)], alone=True))
             else:
                 ordinary.append((effect, task))
-        slot_count = self._count_slots([effect for effect, _ in ordinary], recent)
-        self._last_assignments += [self._assign(ordinary[first::slot_count]) for first in range(slot_count)]
+        count = self._count_assignments([effect for effect, _ in ordinary])
+        self._last_assignments += [self._assign(ordinary[first::count]) for first in range(count)]
 
-    def _count_slots(self, effects: list[Effect], recent: list[pace.TaskTimes]) -> int:
-        free = max(self._children.free_slots(), 1)
+    def note_claim(self, seconds: float) -> None:
+        self._pace.note_claim(seconds)
+
+    def _count_assignments(self, effects: list[Effect]) -> int:
+        recent, free = self._pace.take_batched(), self._children.free_slots()
+        if not free or not self._pace.are_quick():
+            return len(effects)
         if len(effects) <= free or not self._may_all_wait([effect.message for effect in effects]):
             return min(len(effects), free)
         return pace.count_children(recent, tasks=len(effects), free_slots=free, cores=CORES)
@@ -101,6 +107,7 @@ class ProcessRunner:
         return assignment
 
     def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
+        self._children.cancel_late()
         not_begun = [effect for effect in running if effect.future and effect.future.cancelled()]
         for group in in_groups(not_begun):
             claim, messages = group[0].claim, [effect.message for effect in group]
@@ -133,13 +140,14 @@ class ProcessRunner:
         return []  # their slots end them
 
     def wait_for_any(self, running: list[Effect], seconds: float) -> None:
-        self._has_changed.wait(seconds)
+        self._has_changed.wait(min(seconds, self._children.seconds_until_late()))
         self._has_changed.clear()
 
     def wait_for_all(self, running: list[Effect], seconds: float) -> None:
-        """Waits for the effects of the last claim, and longer if it has claimed ahead."""
-        is_ahead = len(running) > self._handler.at_once
-        self._children.wait_for(self._last_assignments, max(seconds, pace.PLANNED_SECONDS) if is_ahead else seconds)
+        """Waits for the effects of the last claim if they are quick, and longer if it has prefetched."""
+        if self._pace.are_quick():
+            is_ahead = len(running) > self._handler.at_once
+            self._children.wait_for(self._last_assignments, max(seconds, pace.PLANNED_SECONDS) if is_ahead else seconds)
         self._last_assignments = []
 
     def stop(self) -> None:
