@@ -1,6 +1,6 @@
 """Defines the project's settings. Values that differ between machines come from environment variables.
 
-Development needs none of them. Production needs WINECELLAR_ENV=production, SECRET_KEY, ALLOWED_HOSTS, SITE_URL,
+Development needs none of them. Production needs WINECELLAR_ENV=production, SECRET_KEY and SITE_URL, and usually has
 DATABASE_URL and EMAIL_URL. An invalid variable prevents startup; `manage.py doctor` reports what is missing.
 """
 
@@ -22,6 +22,7 @@ from winecellar.config import (
     derived,
     email_url,
     environment,
+    https,
     mailers,
     parsers,
     payments_url,
@@ -456,20 +457,18 @@ if not SECRET_KEY.strip() and (PRODUCTION or SECRET_KEY):
 SECRET_KEY_FALLBACKS = env.parts("SECRET_KEY_FALLBACKS", list, default=[], example="the-old-key")
 # The address on which the web server listens: 0.0.0.0:8000 for all of this computer's addresses.
 WEB_BIND = env.read("BIND", parsers.parse_bind, default="127.0.0.1:8000", example="127.0.0.1:8000")
-# The names under which the site answers. Outside production the default is this computer and the host of SITE_URL.
-ALLOWED_HOSTS: list[str] = env.parts(
+_named_hosts: list[str] = env.parts(
     "ALLOWED_HOSTS", parsers.parse_hosts, default=[], example="cellar.example,www.cellar.example"
 )
-# The address that links in emails lead to. Outside production the default follows BIND.
+# The address at which people open the site. Outside production the default follows BIND.
 SITE_URL = env.read(
     "SITE_URL",
-    parsers.parse_http_url,
-    default="" if PRODUCTION else site_address.default_url(WEB_BIND, ALLOWED_HOSTS),
+    parsers.parse_site_url,
+    default="" if PRODUCTION else site_address.default_url(WEB_BIND, _named_hosts),
     example="https://cellar.example",
 )
-if not (PRODUCTION or ALLOWED_HOSTS):
-    _site_host, _ = site_address.host_and_port(urlsplit(SITE_URL).netloc)
-    ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", _site_host or "localhost"]))
+# The names under which the site answers. The default is the host of SITE_URL, and outside production this computer.
+ALLOWED_HOSTS = _named_hosts or site_address.default_hosts(SITE_URL, production=PRODUCTION)
 
 INSTALLED_APPS = [
     "winecellar.accounts.apps.OperatorAdminConfig",
@@ -503,6 +502,8 @@ MIDDLEWARE = [
     "winecellar.web.middleware.PrivatePagesMiddleware",
     "winecellar.web.middleware.FeedsMiddleware",  # feed requests skip the middleware below
     "whitenoise.middleware.WhiteNoiseMiddleware",
+    "winecellar.web.cookies.SecureCookiesMiddleware",
+    "winecellar.web.former_cookies.FormerCookiesMiddleware",
     "django.contrib.sessions.middleware.SessionMiddleware",
     "django.middleware.common.CommonMiddleware",
     "winecellar.web.middleware.LimitsMiddleware",
@@ -716,16 +717,34 @@ SECURE_REFERRER_POLICY = "same-origin"
 SESSION_COOKIE_HTTPONLY = True
 SESSION_COOKIE_SAMESITE = "Lax"
 CSRF_COOKIE_HTTPONLY = True
-KNOWN_DEVICE_COOKIE_NAME = "known-device"  # marks a browser in which an account has signed in before
-BEHIND_TLS_PROXY = env.flag("BEHIND_TLS_PROXY", default=False)
+if PRODUCTION:
+    _https = https.read_production_policy(
+        env, site_url=SITE_URL, bind=WEB_BIND, named_hosts=_named_hosts, proxies=ALLAUTH_TRUSTED_PROXY_COUNT
+    )
+else:
+    _https = https.read_home_policy(env, site_url=SITE_URL, bind=WEB_BIND)
+HTTPS_REQUIRED = _https.is_required
+BEHIND_TLS_PROXY = _https.is_behind_proxy
+SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https") if BEHIND_TLS_PROXY else None
+SECURE_SSL_REDIRECT = _https.redirects
+SECURE_REDIRECT_EXEMPT = [r"^feeds/"]  # a redirect would lose the body; the feed refuses plain HTTP itself
+SECURE_HSTS_SECONDS = _https.hsts_seconds
+SESSION_COOKIE_SECURE = HTTPS_REQUIRED
+CSRF_COOKIE_SECURE = HTTPS_REQUIRED
+# Browsers accept __Host- cookies only over TLS and only for this host, so a sibling subdomain cannot set them.
+_cookie_prefix = "__Host-" if HTTPS_REQUIRED else "winecellar-"
+SESSION_COOKIE_NAME = f"{_cookie_prefix}session"
+CSRF_COOKIE_NAME = f"{_cookie_prefix}csrf"
+KNOWN_DEVICE_COOKIE_NAME = f"{_cookie_prefix}known-device"  # marks a browser in which an account has signed in before
+MESSAGE_STORAGE = "winecellar.web.cookies.MessageStorage"
 _hosts = [*ALLOWED_HOSTS, urlsplit(SITE_URL).hostname or ""]
 _is_public = (
     PRODUCTION or BEHIND_TLS_PROXY or ALLAUTH_TRUSTED_PROXY_COUNT or not all(map(published_key.is_local, _hosts))
 )
 if _is_public and SECRET_KEY == published_key.PUBLISHED_KEY:
     env.refuse("SECRET_KEY", published_key.PROBLEM, example=published_key.NEW_KEY)
-_is_bound_locally = all(published_key.is_local(site_address.host_and_port(each)[0]) for each in WEB_BIND.split(","))
-SITE_IS_LOCAL = _is_bound_locally and not _is_public  # as far as the settings show: they may not mention a proxy
+# As far as the settings show: they may not mention a proxy.
+SITE_IS_LOCAL = site_address.is_bound_locally(WEB_BIND) and not _is_public
 # Whether browsers on this computer need the second factor too. Follows from STAFF_NEED_SECOND_FACTOR and the addresses.
 LOCAL_STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=not SITE_IS_LOCAL)
 # Anybody can sign with the published key. So as a fallback it only decrypts, and links and cookies that it signed end.
@@ -734,21 +753,12 @@ SECRET_KEY_FALLBACKS = [key for key in SECRET_KEY_FALLBACKS if key != published_
 UNSUBSCRIBE_ONLY_KEYS: list[str] = []  # former keys whose unsubscribe links still work; config/key_file.py sets it
 SILENCED_SYSTEM_CHECKS = ["security.W005", "security.W021"]  # HSTS subdomains and preload are opt-in; see below
 if PRODUCTION:
-    SECURE_SSL_REDIRECT = env.flag("SECURE_SSL_REDIRECT", default=True)
-    SECURE_REDIRECT_EXEMPT = [r"^feeds/"]  # a redirect would lose the body; the feed refuses plain HTTP itself
-    SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https") if BEHIND_TLS_PROXY else None
-    SECURE_HSTS_SECONDS = 31_536_000
     # These two affect every other site on the domain, and browsers remember them for a year or longer.
     SECURE_HSTS_INCLUDE_SUBDOMAINS = env.flag("SECURE_HSTS_INCLUDE_SUBDOMAINS", default=False)
     SECURE_HSTS_PRELOAD = env.flag("SECURE_HSTS_PRELOAD", default=False)
     if SECURE_HSTS_PRELOAD and not SECURE_HSTS_INCLUDE_SUBDOMAINS:
         example = "SECURE_HSTS_INCLUDE_SUBDOMAINS=true"
         env.refuse("SECURE_HSTS_PRELOAD", "Browsers preload a domain only with its subdomains.", example=example)
-    SESSION_COOKIE_SECURE = True
-    CSRF_COOKIE_SECURE = True
-    # Browsers accept __Host- cookies only over TLS and only for this host, so a sibling subdomain cannot set them.
-    SESSION_COOKIE_NAME, CSRF_COOKIE_NAME = "__Host-session", "__Host-csrf"
-    KNOWN_DEVICE_COOKIE_NAME = "__Host-known-device"
 
 # These follow from other settings, also from those that a site's own module overrides (config/derived.py).
 DERIVED_DEFAULTS = derived.derive(globals())

@@ -28,6 +28,10 @@ from jobs.lib.tls import trusting_context
 
 LOST_ANSWER = "The email provider did not answer after it had received the email, so it may have sent it."
 NO_ANSWER_TO_RECIPIENT = "The email provider did not answer when we named the recipient."
+NO_GREETING = (
+    "The email provider cannot be reached: it accepts the connection, but sends no greeting. If its port uses TLS from"
+    " the start, as 465 does, choose that instead of STARTTLS."
+)
 
 
 class _HttpDeadline:
@@ -102,7 +106,7 @@ class SmtpBackend(smtp.EmailBackend):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         self._deadline = Deadline()
-        self._awaits_recipient_reply = self._awaits_final_reply = False
+        self._awaits_greeting = self._awaits_recipient_reply = self._awaits_final_reply = False
 
     @cached_property
     def ssl_context(self) -> ssl.SSLContext:
@@ -118,7 +122,13 @@ class SmtpBackend(smtp.EmailBackend):
             def _get_socket(self, host: str, port: int, timeout: float) -> socket.socket:
                 sock: socket.socket = super()._get_socket(host, port, timeout)
                 deadline.watch(sock)
+                backend._awaits_greeting = True
                 return sock
+
+            def connect(self, *args: Any, **options: Any) -> Any:
+                greeting = super().connect(*args, **options)
+                backend._awaits_greeting = False
+                return greeting
 
             def starttls(self, *, context: ssl.SSLContext | None = None) -> Any:
                 answer = super().starttls(context=context)
@@ -160,11 +170,13 @@ class SmtpBackend(smtp.EmailBackend):
         connection.close()
 
     def send_messages(self, email_messages: Any) -> int:
-        self._awaits_recipient_reply = self._awaits_final_reply = False
+        self._awaits_greeting = self._awaits_recipient_reply = self._awaits_final_reply = False
         try:
             with self._deadline.within(settings.MAIL_TIMEOUT.total_seconds()):
                 return int(super().send_messages(email_messages) or 0)
         except OSError as error:
+            if self._awaits_greeting and not self.use_ssl:
+                raise AwayError(NO_GREETING) from error
             if self._awaits_final_reply:
                 raise UnknownOutcomeError(LOST_ANSWER) from error
             if self._awaits_recipient_reply:  # servers look up the recipient's domain then, which may be the slow one

@@ -8,6 +8,7 @@ reasons quote the provider, without email addresses.
 from __future__ import annotations
 
 import smtplib
+import ssl
 from typing import Any
 
 from jobs.email.smtp_replies import ADDRESS, ReplyMeaning, SmtpCommand, classify_reply
@@ -22,6 +23,9 @@ SENDER_NOT_ACCEPTED = {"400", "401", "405", "412", "413", "invalid_from_address"
 GATEWAY_LOST_ANSWER = {502, 504}  # the provider’s own servers may have accepted the email behind the gateway
 LONGEST_PAUSE = 5.0  # seconds of Retry-After that are a pause between requests; more is an outage
 LONGEST_QUOTE = 400  # characters
+NOT_TLS = (
+    "The mail server does not use TLS from the start on this port. Use STARTTLS, or its port for TLS, usually 465."
+)
 SERVER_LACKS = {
     "STARTTLS extension not supported": (
         "The mail server does not offer STARTTLS on this port. Use a port with encryption, usually 587."
@@ -83,6 +87,8 @@ def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:
             return _error_from_reply(SmtpCommand.SESSION, code, text)
         case smtplib.SMTPException() if lack := _describe_lack(error):
             return AwayError(lack)
+        case ssl.SSLError(reason="WRONG_VERSION_NUMBER" | "RECORD_LAYER_FAILURE"):  # by OpenSSL's version
+            return AwayError(NOT_TLS)
         case _:
             return AwayError(f"The email provider cannot be reached ({type(error).__name__}).")
 

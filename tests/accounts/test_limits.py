@@ -202,7 +202,7 @@ def test_a_device_is_known_only_to_accounts_that_signed_in_there(alice: User) ->
     browser.post("/sign-in", {"login": bob.email, "password": PASSWORD})
     browser.post("/sign-out")
     forged = Client()
-    forged.cookies["known-device"] = '{"1": "x"}'
+    forged.cookies["winecellar-known-device"] = '{"1": "x"}'
     for number in range(5):
         sign_in_wrongly(alice.email, REMOTE_ADDR=f"192.0.2.{number}")
     for client in (browser, forged):

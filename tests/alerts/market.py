@@ -93,7 +93,7 @@ def plain(text):
 def page(path="/wines/wn_4417", *, zone="Europe/Malta", user=None, **headers):
     """Returns the words of a page. Malta has the euro, and writes it as emails to people without a region do."""
     client = Client(headers=headers)
-    client.cookies["timezone"] = zone
+    client.cookies["winecellar-timezone"] = zone
     if user:
         client.force_login(user)
     response = client.get(path)

@@ -68,7 +68,7 @@ def test_opening_the_link_changes_nothing() -> None:
         assert "Activate your alert Ch. Montrose 2016 Activate alert" in words(response)
         assert "no-store" in response["Cache-Control"]
     assert scanner.head(link).status_code == 200
-    assert not scanner.cookies.get("sessionid")
+    assert not scanner.cookies.get("winecellar-session")
     assert not Alert.objects.exists()
     assert not User.objects.exists()
 
@@ -76,7 +76,7 @@ def test_opening_the_link_changes_nothing() -> None:
 @pytest.mark.slow
 def test_the_button_creates_the_account_and_the_alert_and_signs_in_on_another_device() -> None:
     at_home, phone = Client(), Client()
-    at_home.cookies["timezone"] = "Europe/Berlin"
+    at_home.cookies["winecellar-timezone"] = "Europe/Berlin"
     ask(at_home, target="149,50", name="Birthday")
     response = phone.post(link_in(mail_to(NORA)), follow=True)
     made, nora = Alert.objects.get(), User.objects.get()

@@ -85,7 +85,7 @@ def show_a_collectors_pages(page: Page) -> None:
 
 def show_an_operators_pages(page: Page, site: Site, shop: LocalShop) -> None:
     session = site.manage("shell", "-v", "0", "-c", SIGN_IN).split()[-1]
-    page.context.add_cookies([{"name": "sessionid", "value": session, "url": site.address}])
+    page.context.add_cookies([{"name": "winecellar-session", "value": session, "url": site.address}])
     page.goto("/shops/add")
     page.get_by_label("Web address of the shop").fill(shop.address)
     page.get_by_role("button", name="Show preview").click()

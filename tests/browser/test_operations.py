@@ -23,7 +23,7 @@ from winecellar.accounts.models import User
 found = User.objects.filter(email="ops@winecellar.example").first()
 client = Client()
 client.force_login(with_app(found or User.objects.create_superuser("ops@winecellar.example", "an-operators-password")))
-print(client.cookies["sessionid"].value)
+print(client.cookies["winecellar-session"].value)
 """
 PAGE = "/admin/jobs/subscription/operations/"
 # The admin's links take a moment from one palette's colour to the other's, and may be caught between the two.
@@ -39,7 +39,7 @@ def operator(visit: Visit, site: Site) -> Page:
     key = site.manage("shell", "-v", "0", "-c", SIGN_IN).strip().splitlines()[-1]
     page = visit()
     page.context.add_cookies(
-        [{"name": "sessionid", "value": key, "domain": urlsplit(site.address).hostname, "path": "/"}]
+        [{"name": "winecellar-session", "value": key, "domain": urlsplit(site.address).hostname, "path": "/"}]
     )  # type: ignore[typeddict-item,list-item]
     return page
 

@@ -531,7 +531,7 @@ def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     assert f"/cellar/bottles/{one.pk}/open" in [link.get("href") for link in get(alice, "/cellar").all("a")]
     evening = datetime(2026, 3, 14, 3, 0, tzinfo=UTC)  # the 13th in New York
     monkeypatch.setattr(timezone, "now", lambda: evening)
-    alice.cookies["timezone"] = "America/New_York"
+    alice.cookies["winecellar-timezone"] = "America/New_York"
     form = get(alice, f"/cellar/bottles/{one.pk}/open")
     (on,) = (field["value"] for field in form.all("input") if field.get("name") == "on")
     assert on == "2026-03-13"

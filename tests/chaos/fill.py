@@ -74,7 +74,7 @@ def _fill(scarce: int) -> SiteData:
     for number, person in enumerate(people):
         client = Client()
         client.force_login(person)
-        sessions[person.pk] = client.cookies["sessionid"].value
+        sessions[person.pk] = client.cookies["winecellar-session"].value
         Alert.objects.bulk_create(
             Alert(user=person, wine_id=wine_id(5 * number + n), target=Decimal("100.80"), state=Alert.State.ARMED)
             for n in range(5)

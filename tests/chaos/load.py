@@ -297,7 +297,7 @@ def form_headers(target: Target, user: int) -> dict[str, str]:
     """Returns the headers for a user's forms."""
     session = target.filled.sessions.get(user, "")  # the user may have just been deleted
     return {
-        "Cookie": f"sessionid={session}; csrftoken={CSRF}",
+        "Cookie": f"winecellar-session={session}; winecellar-csrf={CSRF}",
         "Content-Type": "application/x-www-form-urlencoded",
     }
 

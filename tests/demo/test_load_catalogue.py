@@ -63,7 +63,7 @@ def test_the_home_page_shows_price_drops_at_once(loaded):
 
 def test_the_collector_sees_one_currency_wherever_the_browser_is(loaded, client):
     client.force_login(get_user_model().objects.get(email=catalogue.COLLECTOR.email))
-    client.cookies["timezone"] = "Europe/London"
+    client.cookies["winecellar-timezone"] = "Europe/London"
     assert reader_settings(client.get("/").wsgi_request).shopper.currency == "USD"
     assert {Cellar.objects.get().currency, *Alert.objects.values_list("currency", flat=True)} == {"USD"}
 

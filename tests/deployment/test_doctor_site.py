@@ -24,7 +24,7 @@ THROUGH_A_PROXY = {"X-Forwarded-Proto": "https", "X-Forwarded-For": "198.51.100.
 
 @pytest.fixture(autouse=True)
 def _deployed(settings: Any) -> None:
-    settings.PRODUCTION = True
+    settings.PRODUCTION = settings.HTTPS_REQUIRED = True
     settings.SITE_URL, settings.ALLOWED_HOSTS = "https://localhost", ["localhost"]
     settings.SECURE_PROXY_SSL_HEADER, settings.SECURE_SSL_REDIRECT = ("HTTP_X_FORWARDED_PROTO", "https"), True
     settings.BEHIND_TLS_PROXY, settings.ALLAUTH_TRUSTED_PROXY_COUNT = True, 1
@@ -170,3 +170,14 @@ def test_pages_work_without_collected_files_but_not_with_a_typing_error(
     assert caplog.text.count("Run manage.py collectstatic") == 1
     with pytest.raises(ValueError, match="operatoins"):
         storage.url("jobs/operatoins.css")
+
+
+@pytest.mark.parametrize(
+    ("host", "plain_http", "no_mail_server"),
+    [("nas.local", FindingLevel.NOTE, FindingLevel.NOTE), ("cellar.example", FindingLevel.WARN, FindingLevel.FAIL)],
+)
+def test_only_a_private_site_is_healthy_without_tls_and_email(settings, host, plain_http, no_mail_server) -> None:
+    settings.SITE_URL, settings.ALLOWED_HOSTS = f"http://{host}:8000", [host]
+    settings.HTTPS_REQUIRED, settings.EMAIL_URL = False, ""
+    assert_names(site.check_site_url, plain_http, "not encrypted")
+    assert_names(services.check_email, no_mail_server, "EMAIL_URL")

@@ -26,6 +26,7 @@ WRONG = {
     "ALARM_WEBHOOK_SECRET": ("hook-password", "whsec_"),
     "ALARM_WEBHOOK_URL": ("hooks.example/winecellar", "https://"),
     "ALERT_COOLDOWN_MINUTES": ("six hours", "whole number"),
+    "PLAIN_HTTP": ("true", "begins with http://"),
     "ALLOWED_HOSTS": ("https://cellar.example/", "without https://"),
     "BACKUP_DATABASE_URL": ("db.example:5432", "postgres://"),
     "BACKUP_FOLDER": (str(PROGRAM), "folder"),
@@ -301,3 +302,66 @@ def test_an_image_build_collects_static_files_without_secrets(tmp_path: Path) ->
     command = [sys.executable, "manage.py", "collectstatic", "--no-input", "--dry-run"]
     done = subprocess.run(command, cwd=settings.BASE_DIR, env=variables, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
+
+
+NAS = {"SITE_URL": "http://nas.local:8000", "ALLOWED_HOSTS": "", "BIND": "0.0.0.0:8000"}
+
+
+@pytest.mark.parametrize(
+    ("variables", "requires_https"),
+    [
+        ({}, False),
+        ({"ALLOWED_HOSTS": "nas.local,192.168.1.5,localhost"}, False),
+        ({"SITE_URL": "HTTP://Diskstation", "TRUSTED_PROXY_COUNT": "1"}, False),
+        ({"SITE_URL": "http://[fd00::5]:8000/"}, False),
+        ({"SITE_URL": "http://cellar.example", "PLAIN_HTTP": "true"}, False),
+        ({"SITE_URL": "http://cellar.example"}, True),
+        ({"SITE_URL": "http://nas.local.cellar.example:8000"}, True),
+        ({"SITE_URL": "http://172.32.0.1:8000"}, True),
+        ({"SITE_URL": "https://nas.local"}, True),
+        ({"PLAIN_HTTP": "false"}, True),
+        ({"BEHIND_TLS_PROXY": "true"}, True),
+        ({"SECURE_SSL_REDIRECT": "true"}, True),
+        ({"ALLOWED_HOSTS": "*"}, True),
+        ({"ALLOWED_HOSTS": "nas.local", "TRUSTED_PROXY_COUNT": "1"}, True),
+        ({"ALLOWED_HOSTS": "nas.local", "BIND": "127.0.0.1:8000"}, True),
+        ({"ALLOWED_HOSTS": "nas.local", "SITE_URL": "http://nas.local"}, True),
+    ],
+)
+def test_plain_http_in_production_needs_a_private_address_or_a_choice(deploy, variables, requires_https):
+    found = deploy(**NAS | variables)
+    for name in ("SECURE_SSL_REDIRECT", "SESSION_COOKIE_SECURE", "CSRF_COOKIE_SECURE"):
+        assert found[name] is requires_https
+    assert found["SESSION_COOKIE_NAME"] == ("__Host-session" if requires_https else "winecellar-session")
+    assert validate_host(split_domain_port(found["SITE_URL"].partition("://")[2])[0], found["ALLOWED_HOSTS"])
+
+
+def test_leaving_the_redirect_to_the_proxy_keeps_cookies_secure(deploy):
+    found = deploy(SITE_URL="http://winecellar.example", SECURE_SSL_REDIRECT="false")
+    assert (found["SECURE_SSL_REDIRECT"], found["SESSION_COOKIE_SECURE"]) == (False, True)
+
+
+def test_an_https_address_alone_is_enough_behind_a_proxy_on_another_host(deploy):
+    variables = NAS | {"SITE_URL": "https://cellar.example"}
+    assert deploy(**variables)["SECURE_PROXY_SSL_HEADER"]
+    assert not deploy(**variables, BEHIND_TLS_PROXY="false")["SECURE_PROXY_SSL_HEADER"]
+
+
+@pytest.mark.parametrize(
+    ("url", "bind", "has_hsts"),
+    [
+        ("https://cellar.example", "127.0.0.1:8000", True),
+        ("https://cellar.example", "0.0.0.0:8000", False),
+        ("https://cellar.example:8443", "127.0.0.1:8000", False),
+        ("https://nas.local", "127.0.0.1:8000", False),
+    ],
+)
+def test_https_at_home_shuts_nobody_out(deploy, url, bind, has_hsts):
+    found = deploy(WINECELLAR_ENV="development", SITE_URL=url, BIND=bind)
+    assert (found["SECURE_SSL_REDIRECT"], bool(found["SECURE_HSTS_SECONDS"])) == (False, has_hsts)
+
+
+@pytest.mark.parametrize("rest", ["/wine", "/wine/", "?wine", "/#"])
+def test_a_site_url_with_a_path_is_refused(deploy, rest):
+    with pytest.raises(environment.SettingsError, match="cannot run under a path"):
+        deploy(SITE_URL=f"https://cellar.example{rest}")

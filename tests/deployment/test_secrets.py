@@ -64,11 +64,11 @@ def ask(server: Server, method: str, path: str, body: str = "", **headers: str) 
 
 def answers_to_requests(server: Server, key: str) -> Iterator[str]:
     """What the web server says to requests that fail in one way or another, each with a secret in it."""
-    (token,) = set(re.findall(r"csrftoken=(\w+)", ask(server, "GET", "/sign-in")))
+    (token,) = set(re.findall(r"winecellar-csrf=(\w+)", ask(server, "GET", "/sign-in")))
     body = f"login=alice%40winecellar.example&password={WRONG}&csrfmiddlewaretoken={token}"
-    yield ask(server, "POST", "/sign-in", body, Content_Type=FORM, Cookie=f"csrftoken={token}")
+    yield ask(server, "POST", "/sign-in", body, Content_Type=FORM, Cookie=f"winecellar-csrf={token}")
     yield ask(server, "POST", "/sign-in", body, Content_Type=FORM)  # without its cookie
-    yield ask(server, "GET", "/alerts", Cookie=f"sessionid={COOKIE}; csrftoken={COOKIE}")
+    yield ask(server, "GET", "/alerts", Cookie=f"winecellar-session={COOKIE}; winecellar-csrf={COOKIE}")
     yield ask(server, "GET", f"/new-password/1-{KEY_IN_PATH}")
     yield ask(server, "GET", f"/unsubscribe/{KEY_IN_PATH}")
     yield ask(server, "POST", "/mail/reports/resend", "{", Content_Type="application/json", svix_signature=HOOK)

@@ -23,7 +23,7 @@ def test_set_ups_with_systemd_are_recognized_by_their_settings_files(tmp_path, m
     [
         (Setup.TERMINAL, "manage.py serve"),
         (Setup.SERVER, "systemctl restart winecellar"),
-        (Setup.CONTAINER, "docker compose --file deploy/compose.yaml restart site"),
+        (Setup.CONTAINER, "docker compose --project-directory deploy restart site"),
         (Setup.UNITS, "systemctl restart winecellar-scheduler"),
         (Setup.OTHER, "manage.py run_scheduler"),
     ],

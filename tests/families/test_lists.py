@@ -49,7 +49,7 @@ def test_a_search_for_a_vintage_size_price_or_shop_shows_that_member():
 def test_the_lowest_price_is_that_of_a_shop_that_delivers_to_me():
     Merchant.objects.filter(pk="mch_b").update(delivers_to=["FR"])
     client = Client()
-    client.cookies["timezone"] = "America/New_York"
+    client.cookies["winecellar-timezone"] = "America/New_York"
     assert "from $90.00 2015 · Shop a" in words("/wines", client)
 
 

@@ -27,7 +27,7 @@ def raising(error: Exception) -> Callable[..., NoReturn]:
 @pytest.fixture
 def visitor() -> Client:
     client = Client(raise_request_exception=False)
-    client.cookies["sessionid"] = COOKIE
+    client.cookies["winecellar-session"] = COOKIE
     return client
 
 

@@ -41,7 +41,7 @@ def montrose() -> None:
 
 def from_zone(zone: str, client: Client | None = None) -> Client:
     client = client or Client()
-    client.cookies["timezone"] = zone
+    client.cookies["winecellar-timezone"] = zone
     return client
 
 
@@ -136,7 +136,7 @@ def test_a_page_reads_the_rates_once_and_only_to_convert(django_assert_num_queri
 )
 def test_each_time_zone_has_a_currency(zone: str, currency: str) -> None:
     request = RequestFactory().get("/")
-    request.user, request.COOKIES["timezone"] = AnonymousUser(), zone
+    request.user, request.COOKIES["winecellar-timezone"] = AnonymousUser(), zone
     assert reader_settings(request).shopper.currency == currency
 
 

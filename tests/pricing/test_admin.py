@@ -96,7 +96,7 @@ def test_a_new_credential_is_in_the_response_to_the_form_and_in_no_cookie_or_ses
     assert answer.status_code == 200
     assert text.search(answer.content.decode())
     assert "no-store" in answer["Cache-Control"]
-    assert "messages" not in answer.cookies
+    assert "winecellar-messages" not in answer.cookies
     assert not text.search(str(dict(client.session)))
 
 

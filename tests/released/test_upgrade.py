@@ -215,7 +215,7 @@ def test_its_history_regains_the_shops_own_amounts(upgraded: Values) -> None:
     stated = riesling.order_by("observed_at").values_list("native_price", "native_currency")
     assert [f"{amount} {currency}" for amount, currency in stated] == ["39.00 EUR", "39.50 EUR", "29.90 EUR"]
     client = Client()
-    client.cookies["timezone"] = "Europe/Berlin"
+    client.cookies["winecellar-timezone"] = "Europe/Berlin"
     shown = client.get(f"/wines/{riesling[0].wine_id}").content.decode()
     assert "Lowest price we’ve seen: 29,90\u00a0€" in shown
     assert not Alert.objects.filter(includes_cases=True).exists()

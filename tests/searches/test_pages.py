@@ -28,7 +28,7 @@ pytestmark = pytest.mark.django_db
 def client(db):
     set_rates()
     client = Client()
-    client.cookies["timezone"] = "Europe/London"
+    client.cookies["winecellar-timezone"] = "Europe/London"
     client.force_login(person())
     return client
 

@@ -14,7 +14,7 @@ from django.http import HttpRequest, HttpResponse
 
 from winecellar.config.published_key import is_local
 
-COOKIE = "local-browser"
+COOKIE = "winecellar-local-browser"
 LINK_SALT, COOKIE_SALT = "winecellar.accounts.local_browsers.link", "winecellar.accounts.local_browsers.cookie"
 
 

@@ -1,4 +1,4 @@
-"""Checks the settings for email and for requests to users' URLs. The IDs are those of the releases."""
+"""Checks the settings for HTTPS, email and requests to users' URLs. The IDs are those of the releases."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -11,6 +11,17 @@ from jobs.email.provider import backend_path, create_backend
 
 BACKENDS_WITHOUT_DELIVERY = ("console", "locmem", "dummy", "filebased")
 LOCAL_HOSTS = {"127.0.0.1", "localhost", "::1"}
+
+
+@register()
+def check_site_scheme(**_: Any) -> Iterable[CheckMessage]:
+    if settings.SESSION_COOKIE_SECURE and settings.SITE_URL.startswith("http://"):
+        yield Warning(
+            "SITE_URL begins with http://, but nobody can sign in there. The site requires HTTPS, because it has a"
+            " public host name or its settings suggest a proxy with TLS.",
+            hint="Set SITE_URL to the https:// address. To send passwords unencrypted instead, set PLAIN_HTTP=true.",
+            id="winecellar.W001",
+        )
 
 
 @register()

@@ -44,6 +44,17 @@ def parse_servers(urls: list[str]) -> list[str]:
     return servers
 
 
+def parse_site_url(text: str) -> str:
+    url = parse_http_url(text)
+    parts = urlsplit(url)
+    if parts.path or "?" in url or "#" in url:
+        raise ValueError(
+            "Must end after the host or port. The site cannot run under a path, because its links, styles and scripts"
+            " begin at /. Give it a host name or a port of its own."
+        )
+    return parts.geturl()  # with the scheme in lower case
+
+
 def parse_email_address(text: str) -> str:
     """Accepts “Name <address>”, and a name without a domain, which a mail server on this machine may know."""
     if text and not _is_one_address(text):

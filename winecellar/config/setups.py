@@ -11,7 +11,7 @@ from pathlib import Path
 from winecellar import embedded_postgres
 
 SETTINGS_FOLDER = Path("/etc/winecellar")
-COMPOSE = "docker compose --file deploy/compose.yaml"
+COMPOSE = "docker compose --project-directory deploy"
 STARTS = ("start-worker", "start-scheduler", "start-monitor")
 
 

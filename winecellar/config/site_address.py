@@ -1,12 +1,20 @@
-"""Derives the site's address from BIND, for a site at home that sets no SITE_URL. Pure."""
+"""Derives the site's address from BIND and its host names from SITE_URL, and tells who can reach them. Pure."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from ipaddress import ip_address, ip_network
+from urllib.parse import urlsplit
+
+from winecellar.config.published_key import is_local
 
 DEFAULT_PORT = "8000"  # gunicorn's, for an address without one
 EVERYWHERE = {"", "0.0.0.0", "[::]"}  # noqa: S104
+THIS_COMPUTER = ("localhost", "127.0.0.1", "[::1]")
+# 100.64.0.0/10 and .ts.net are what Tailscale uses.
+PRIVATE_NETWORKS = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "fc00::/7")
+PRIVATE_DOMAINS = (".local", ".lan", ".home", ".home.arpa", ".internal", ".localdomain", ".fritz.box", ".ts.net")
 _ADDRESS = re.compile(r"(?:tcp://)?(\[[^]]+\]|[^:]*)(?::(\d+))?")
 
 
@@ -25,3 +33,32 @@ def default_url(bind: str, allowed_hosts: Sequence[str]) -> str:
     if host in EVERYWHERE:
         host = next((each for each in allowed_hosts if not each.startswith(("*", "."))), "127.0.0.1")
     return f"http://{host}" if port == "80" else f"http://{host}:{port}"
+
+
+def default_hosts(site_url: str, *, production: bool) -> list[str]:
+    hosts = [] if production else list(THIS_COMPUTER)
+    if site_url and host_of(site_url) not in hosts:
+        hosts.append(host_of(site_url))
+    return hosts
+
+
+def host_of(url: str) -> str:
+    """Returns the URL's host as ALLOWED_HOSTS needs it."""
+    host = (urlsplit(url).hostname or "").removesuffix(".")
+    return f"[{host}]" if ":" in host else host
+
+
+def is_bound_locally(bind: str) -> bool:
+    return all(is_local(host_and_port(address)[0]) for address in bind.split(","))
+
+
+def is_private(host: str) -> bool:
+    """Returns whether a host, or a pattern of ALLOWED_HOSTS, exists only in private networks. Looks nothing up."""
+    if is_local(host):
+        return True
+    try:
+        address = ip_address(host.strip("[]"))
+    except ValueError:
+        is_bare_name = re.fullmatch(r"[a-z][\w-]*", host.lower()) is not None
+        return is_bare_name or host.lower().endswith(PRIVATE_DOMAINS)
+    return any(address in ip_network(network) for network in PRIVATE_NETWORKS)

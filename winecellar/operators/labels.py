@@ -22,4 +22,5 @@ SECOND_FACTOR_NEXT = "Your account is ready. Others can reach this site, so set 
 TEST_SENT = "We sent a test email to {email}. If it doesn’t arrive, check your spam folder."
 TEST_STORED = "The test email was not sent, because this site has no email provider. You can read it in the Mailbox."
 TEST_NOT_DELIVERED = "The test email was not sent, because EMAIL_URL is one for development, such as consolemail://."
+TEST_WRONG_TLS = "The test email could not be sent. {problem} {remedy}"
 TEST_FAILED = "The test email could not be sent. {reason} Check EMAIL_URL and MAIL_FROM, then restart the site."

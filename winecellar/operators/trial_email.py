@@ -15,11 +15,16 @@ from jobs.email.transport import send_email
 from jobs.errors import PermanentError, TransientError
 from winecellar.accounts.emails import compose
 from winecellar.config.checks import BACKENDS_WITHOUT_DELIVERY
+from winecellar.config.smtp_tls import find_wrong_tls
 from winecellar.operators import labels
 
 
 def send_test_email(request: HttpRequest) -> bool:
     """Adds a message with the result. Returns False if the provider did not accept the email."""
+    if wrong_tls := find_wrong_tls():
+        problem, remedy = wrong_tls
+        messages.error(request, labels.TEST_WRONG_TLS.format(problem=problem, remedy=remedy))
+        return False
     address, composed = request.user.get_username(), compose("test", {})
     email = assemble_email(
         message_id=stable_message_id(f"test-{uuid4().hex}"),

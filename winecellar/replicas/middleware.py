@@ -24,7 +24,8 @@ from winecellar.replicas.router import ReadRouting, current_routing
 from winecellar.web.middleware import GetResponse
 
 log = structlog.get_logger(__name__)
-COOKIE, SALT = "written", "winecellar.replicas"
+COOKIE, SALT = "winecellar-written", "winecellar.replicas"
+FORMER_COOKIE = "written"  # Remove after 0.5.0: 0.4.0 sets this cookie.
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS", "TRACE")
 # No replica ever has this position, so the visitor reads from the primary until the cookie expires.
 UNREACHABLE_POSITION = 2**64
@@ -89,8 +90,8 @@ def _choose_replica(request: HttpRequest) -> Replica | None:
 
 
 def _read_cookie(request: HttpRequest) -> int:
-    text = request.get_signed_cookie(COOKIE, default=None, salt=SALT)
-    return int(text) if text else 0
+    positions = [request.get_signed_cookie(name, default=None, salt=SALT) for name in (COOKIE, FORMER_COOKIE)]
+    return max(int(position or 0) for position in positions)
 
 
 def _set_cookie(response: HttpResponse) -> None:

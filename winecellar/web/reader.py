@@ -24,7 +24,7 @@ from pricing.regions.formats import choose_region, written_for
 from pricing.shopper import Shopper
 from winecellar.accounts.models import User
 
-COOKIE = "timezone"  # set by static/timezone.js
+COOKIE = "winecellar-timezone"  # set by static/timezone.js
 FIRST_LANGUAGE = re.compile(r"[a-z]{2,3}-([A-Z]{2})\b")
 SETTINGS = ("time_zone", "region", "currency", "country", "includes_untaxed")
 ADMIN = "/admin/"  # operators compare times with logs, which are in UTC

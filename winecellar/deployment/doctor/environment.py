@@ -17,6 +17,7 @@ PIN = re.compile(r"^(?P<name>[A-Za-z0-9._-]+)==(?P<version>[^\s;\\]+)(?P<marker>
 
 # System checks whose subject has a check of its own here: mail, proxy and site-url.
 COVERED = {"jobs.E018", "accounts.W001", "security.W020"}
+ABOUT_HTTPS = {"security.W008", "security.W012", "security.W016"}  # site-url reports plain HTTP once
 REMEDIES = {
     "security.W008": "Remove SECURE_SSL_REDIRECT=false, unless your proxy redirects from http:// to https://.",
     "security.W009": "Set SECRET_KEY to 50 random characters, and the old one in SECRET_KEY_FALLBACKS"
@@ -26,10 +27,11 @@ REMEDIES = {
 
 def check_settings() -> Iterator[Finding]:
     """Runs the system checks, as `manage.py check --deploy` does."""
+    covered = COVERED if settings.HTTPS_REQUIRED else COVERED | ABOUT_HTTPS
     found = [
         issue
         for issue in checks.run_checks(include_deployment_checks=settings.PRODUCTION)
-        if issue.id not in COVERED and not issue.is_silenced()
+        if issue.id not in covered and not issue.is_silenced()
     ]
     for issue in found:
         level = fail if issue.level >= checks.ERROR else warn

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import smtplib
 import socket
+import ssl
 from collections.abc import Iterator
 from email.utils import parseaddr
 from typing import cast
@@ -14,10 +15,13 @@ from django.core.mail.backends.smtp import EmailBackend as SmtpBackend
 from django.db import Error, connections
 
 from jobs.email.provider import backend_path, create_backend
+from jobs.email.provider_errors import error_from_smtp
 from jobs.lib.database import describe_error, is_unavailable
 from jobs.lib.tls import trusting_context
 from winecellar.config import email_url
 from winecellar.config.email_url import SMTP_BACKEND
+from winecellar.config.site_address import host_of, is_private
+from winecellar.config.smtp_tls import find_wrong_tls
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
 DEFAULT_DOMAIN = "winecellar.example"  # in MAIL_FROM, unless it is set
@@ -26,6 +30,10 @@ DEFAULT_DOMAIN = "winecellar.example"  # in MAIL_FROM, unless it is set
 def check_email() -> Iterator[Finding]:
     """Connects to the email provider, and signs in to a mail server. Sends nothing."""
     api = next((url for name, url in settings.ANYMAIL.items() if name.endswith("_API_URL")), None)
+    if settings.PRODUCTION and not settings.EMAIL_URL and is_private(host_of(settings.SITE_URL)):
+        message = "EMAIL_URL is not set, so no emails are sent. Operators read them on the Mailbox page."
+        yield note("mail", message, f"To send them, set EMAIL_URL={email_url.EXAMPLE} (docs/hosting/mail.md).")
+        return
     if settings.PRODUCTION:
         yield from _check_sender()
     if not settings.EMAIL_URL or (backend_path() != SMTP_BACKEND and not api):
@@ -35,11 +43,20 @@ def check_email() -> Iterator[Finding]:
         else:
             yield ok("mail", "not sent, which is fine in development")
         return
+    if wrong_tls := find_wrong_tls():
+        problem, remedy = wrong_tls
+        yield fail("mail", f"{problem} Emails stay queued.", remedy)
+        return
     host = urlsplit(api).hostname if api else _mail_server().host
     try:
         _connect_to_api(api) if api else _connect_to_mail_server()
     except smtplib.SMTPAuthenticationError:
         yield fail("mail", f"{host} refused the user name or password. Emails stay queued.", "Correct EMAIL_URL.")
+    except smtplib.SMTPNotSupportedError as error:
+        yield fail("mail", f"{error_from_smtp(error)} Emails stay queued.", "Correct EMAIL_URL (docs/hosting/mail.md).")
+    except ssl.SSLCertVerificationError as error:
+        remedy = "Use the host name of its certificate in EMAIL_URL. For a private CA, set SSL_CERT_FILE."
+        yield fail("mail", f"The certificate of {host} is not valid ({error.verify_message}).", remedy)
     except (OSError, smtplib.SMTPException) as error:
         message = f"{host} cannot be reached: {type(error).__name__}. Alert emails stay queued for up to a day."
         yield fail("mail", message, "Check EMAIL_URL and the firewall (docs/hosting/mail.md).")

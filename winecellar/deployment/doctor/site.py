@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from urllib.parse import urlsplit
 
 from django.conf import settings
 from django.http.request import validate_host
 
 from winecellar.config.parsers import HOST
-from winecellar.deployment.doctor.finding import Finding, fail, ok, warn
+from winecellar.config.site_address import host_of, is_private
+from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
 
 def check_site_url() -> Iterator[Finding]:
     if not settings.PRODUCTION:
         yield ok("site-url", f"{settings.SITE_URL}, which is fine in development")
         return
-    host, has_problem = urlsplit(settings.SITE_URL).hostname or "cellar.example", False
+    host, has_problem = host_of(settings.SITE_URL) or "cellar.example", False
     if not settings.SITE_URL:
         has_problem = True
         remedy = "Set it, for example SITE_URL=https://cellar.example"
@@ -32,7 +32,15 @@ def check_site_url() -> Iterator[Finding]:
             yield warn("site-url", f"ALLOWED_HOSTS has an entry that no request matches: {entry}.", remedy)
     if settings.SITE_URL.startswith("http://"):
         has_problem = True
-        remedy = f"Set SITE_URL=https://{settings.SITE_URL.removeprefix('http://')}"
-        yield warn("site-url", "SITE_URL begins with http://, so links in emails can be intercepted.", remedy)
+        yield _describe_plain_http(host)
     if not has_problem:
         yield ok("site-url", settings.SITE_URL)
+
+
+def _describe_plain_http(host: str) -> Finding:
+    remedy = "Serve the site through a proxy with TLS, and set SITE_URL to its https:// address."
+    if settings.HTTPS_REQUIRED:
+        return warn("site-url", "SITE_URL begins with http://, so links in emails can be intercepted.", remedy)
+    if is_private(host):
+        return note("site-url", f"{settings.SITE_URL} is not encrypted, so use it only in your own network.", remedy)
+    return warn("site-url", f"{settings.SITE_URL} is not encrypted, so passwords can be intercepted.", remedy)
