@@ -1,4 +1,4 @@
-# The whole site in one container: docs/hosting/container.md. Postgres and a TLS proxy run beside it (deploy/compose.yaml).
+# The whole site in one container: docs/hosting/container.md. deploy/compose.yaml adds Postgres and a TLS proxy.
 FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends postgresql-client python3-venv \
@@ -21,6 +21,9 @@ COPY . .
 RUN .venv/bin/python manage.py collectstatic --no-input && .venv/bin/python -m compileall -q alerts jobs pricing security winecellar
 USER winecellar
 ENV WINECELLAR_ENV=production WINECELLAR_SETUP=container BIND=0.0.0.0:8000 BACKUP_FOLDER=/var/lib/winecellar/backups
+# Without DATABASE_URL, the embedded Postgres keeps its data here.
+ENV WINECELLAR_DIR=/var/lib/winecellar
+VOLUME /var/lib/winecellar
 EXPOSE 8000
 HEALTHCHECK --start-period=2m CMD [".venv/bin/python", "-c", "import urllib.request as r; r.urlopen('http://127.0.0.1:8000/healthz')"]
 CMD [".venv/bin/python", "manage.py", "serve"]
