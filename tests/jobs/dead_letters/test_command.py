@@ -2,19 +2,22 @@
 
 import json
 import re
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from io import StringIO
 from typing import Any
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.urls import reverse
 from django.utils import timezone
 
 from jobs.dead_letters import redrive
 from jobs.dead_letters.services import ACTIONS
 from jobs.management.commands.dead_letters import Command
 from jobs.models import AuditEntry, DeadLetter, Redrive
-from tests.jobs.dead_letters.conftest import make_dead_letter
+from jobs.subscriptions import load_routes
+from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
 
 pytestmark = pytest.mark.django_db
 SOON = (datetime.now(UTC) + timedelta(days=3)).date()
@@ -269,3 +272,28 @@ def test_the_exit_code_says_that_a_redrive_stopped_and_the_text_how_to_continue(
     words = [{"NAME": "on-call", "REASON": "the others are fine"}.get(word, word) for word in found[1].split()]
     assert run_json(*words)["counts"] == {"failed_again": 2}, "too few to stop"
     assert AuditEntry.objects.filter(details__redrive=id_ + 1).get().note == "the others are fine"
+
+
+@pytest.mark.parametrize(
+    ("read", "unchecked", "expected"),
+    [
+        (0, 1, "We could not check it. It may still fail."),
+        (10, 0, "We checked only that the current code can read them. They may still fail."),
+        (0, 11, "We could not check them. They may still fail, so the redrive tries 10 first"),
+        (2, 3, "We checked only that the current code can read 2 of them, and could not check the other 3."),
+    ],
+)
+def test_the_command_and_the_page_say_only_what_was_checked(
+    read: int, unchecked: int, expected: str, monkeypatch: pytest.MonkeyPatch, staff: Staff
+) -> None:
+    routes = {**load_routes(), "price-history": replace(load_routes()["price-history"], check=lambda message: None)}
+    monkeypatch.setattr("jobs.dead_letters.dry_run.load_routes", lambda: routes)
+    for number in range(1, read + unchecked + 1):
+        make_dead_letter(number, subscription_name="price-history" if number <= read else "search-index")
+    page = staff("redrive").get(
+        reverse("admin:jobs_deadletter_decide", args=["redrive"]), {"origin": "mch_082"}, follow=True
+    )
+    dry_run = ("redrive", "--origin", "mch_082", "--dry-run")
+    for text in (run(*dry_run), run("groups"), page.content.decode()):
+        assert expected in text
+    assert run_json(*dry_run)["unchecked"] == unchecked

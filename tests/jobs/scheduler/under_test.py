@@ -2,6 +2,7 @@
 
 import os
 import signal
+import subprocess
 import time
 from collections.abc import Callable
 from datetime import timedelta
@@ -51,6 +52,8 @@ def in_a_process(run: Run, act: str) -> None:
         case "statement":
             connection.cursor().execute("SET client_connection_check_interval = 0")  # so that only the scheduler helps
             connection.cursor().execute("SELECT pg_sleep(600)")
+        case "program":
+            subprocess.run(["sh", "-c", "echo '(in a program)'; exec sleep 600"], check=True)
         case "exit" if run.attempt == 1:
             os._exit(3)
         case _:
