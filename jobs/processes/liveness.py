@@ -1,4 +1,4 @@
-"""Tells Docker, Kubernetes and systemd whether a supervisor's worker is alive. It needs no file and no database.
+"""Tells Docker or Kubernetes whether a supervisor's worker is alive. It needs no file and no database.
 
 All of it runs in the supervisor's loop, and never waits. Python's HTTP server would need a thread for that, and a
 process with threads cannot fork.
@@ -6,7 +6,6 @@ process with threads cannot fork.
 
 from __future__ import annotations
 
-import os
 import socket
 from collections.abc import Collection
 from contextlib import suppress
@@ -73,15 +72,3 @@ def _response(liveness: Liveness, *, has_body: bool) -> bytes:
     body = f"The worker {liveness.state}.\n"
     head = f"HTTP/1.0 {status}\r\nContent-Type: text/plain\r\nContent-Length: {len(body)}\r\n\r\n"
     return (head + body if has_body else head).encode()
-
-
-def notify_systemd() -> None:
-    """Resets the timer of a unit with `WatchdogSec`, as sd_notify(3) describes. Does nothing anywhere else."""
-    address = os.environ.get("NOTIFY_SOCKET")
-    if not address or "WATCHDOG_USEC" not in os.environ:
-        return
-    if address.startswith("@"):  # a name without a file
-        address = f"\0{address[1:]}"
-    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
-        sender.setblocking(False)
-        sender.sendto(b"WATCHDOG=1", address)

@@ -23,6 +23,8 @@ VERDICT = "_jobs_caused_by_sigterm"  # an attribute of errors, so that we wait f
 
 
 class _Seen:
+    """What this process knows of the signal, and of the programs that it has started."""
+
     signal_at: float | None = None
     had_programs = False  # when the signal came
     usage_before: object = None  # of ended programs when the task began, if it has this process to itself

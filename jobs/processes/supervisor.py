@@ -18,7 +18,7 @@ import structlog
 
 from jobs.conf import settings
 from jobs.processes import own_files
-from jobs.processes.liveness import Liveness, LivenessServer, notify_systemd
+from jobs.processes.liveness import Liveness, LivenessServer
 from jobs.processes.subprocesses import HURRY_SIGNAL, STOP_SIGNALS, Subprocess
 
 log = structlog.get_logger(__name__)
@@ -30,7 +30,7 @@ YOUNG_SECONDS = 10.0
 BEAT_SECONDS = 1.0
 AFTER_GRACE_SECONDS = 9.0  # for programs to requeue their work. With the default grace, all ends within 30 s
 SILENT_SHARE = 1 / 4  # of WORKER_WATCHDOG: a worker that is silent for longer fails its health check
-CRASH_LOOP_DEATHS = 3  # in a row, each within YOUNG_SECONDS of the start
+CRASH_LOOP_DEATHS = 3  # in a row, each within YOUNG_SECONDS of the start, or before the first heartbeat
 WORKER = "worker"  # the name of the program that health checks are about
 
 
@@ -114,18 +114,14 @@ class Supervisor:
         for child in self._children:
             child.check(readable)
         self._reap_orphans()
-        self._report_liveness(readable)
-
-    def _report_liveness(self, readable: Sequence[int]) -> None:
-        """Only the worker counts: the scheduler and the monitor are silent while they wait for the database."""
-        worker = next((child for child in self._children if child.program.name == WORKER), None)
-        if worker is None:
-            return
-        liveness = Liveness(True, "is stopping") if self._is_stopping else worker.liveness()
-        if liveness.is_alive:
-            notify_systemd()
         if self._liveness_server:
-            self._liveness_server.serve(readable, liveness)
+            self._liveness_server.serve(readable, self._liveness())
+
+    def _liveness(self) -> Liveness:
+        """Only the worker counts: the scheduler and the monitor are silent while they wait for the database."""
+        if self._is_stopping:
+            return Liveness(True, "is stopping")
+        return next(child.liveness() for child in self._children if child.program.name == WORKER)
 
     def _reap_orphans(self) -> None:
         """Collects the exit codes of orphans. As the first process of a container, we become their parent."""
@@ -172,7 +168,7 @@ class _Child:
             return Liveness(False, "keeps dying soon after its start")
         if not is_running:
             return Liveness(False, "is not running")
-        if not self._has_begun:  # it may be waiting for a silent database, which no restart would help
+        if not self._has_begun:  # until WORKER_START_LIMIT, when it is killed. That counts as an early death
             return Liveness(True, "is starting")
         if now - self._last_beat > SILENT_SHARE * settings.WORKER_WATCHDOG.total_seconds():
             return Liveness(False, f"has sent no heartbeat for {now - self._last_beat:.0f} s")
@@ -196,7 +192,7 @@ class _Child:
                 log.error(f"{self.program.name}.silent", pid=self.process.pid, seconds=round(now - self._last_beat))
                 self.process.send(signal.SIGKILL)
         elif not (self.program.once and self.has_succeeded):
-            if now - self._started_at > YOUNG_SECONDS:
+            if self._has_begun and now - self._started_at > YOUNG_SECONDS:
                 self._pause, self._early_deaths = RESTART_SECONDS[0], 0
             else:
                 self._early_deaths += 1

@@ -5,7 +5,6 @@ import signal
 import socket
 import subprocess
 import sys
-import uuid
 from contextlib import ExitStack
 from typing import Any
 
@@ -21,7 +20,9 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, py
 ALIVE = (True, "The worker is alive.")
 SUPERVISED = """
 import sys, time
+from datetime import timedelta
 import django
+from django.test import override_settings
 django.setup()
 from jobs.processes import liveness, supervisor
 
@@ -33,15 +34,21 @@ def crash(heartbeat):
     heartbeat.beat()
     return 1
 
+def hang(heartbeat):
+    time.sleep(30)
+
+if {work} is hang:
+    supervisor.YOUNG_SECONDS = 0
+    override_settings(JOBS_WORKER_START_LIMIT=timedelta(seconds=0.2)).enable()
 supervisor.SILENT_SHARE = 1 / 200
 programs = [supervisor.Program("scheduler", beat), supervisor.Program("worker", {work})]
 sys.exit(supervisor.Supervisor(*programs, liveness_server=liveness.LivenessServer("{port}")).run())
 """
 
 
-def supervise(processes: Processes, work: str, **environment: str) -> tuple[Any, str]:
+def supervise(processes: Processes, work: str) -> tuple[Any, str]:
     port = str(free_port())
-    return processes.start("-c", SUPERVISED.format(work=work, port=port), **environment), port
+    return processes.start("-c", SUPERVISED.format(work=work, port=port)), port
 
 
 def test_a_worker_without_its_database_is_alive_until_it_has_stopped(processes: Processes) -> None:
@@ -74,8 +81,9 @@ def test_a_hung_worker_fails_beside_one_that_is_well(processes: Processes) -> No
     wait_until(lambda: health.ask(hung_port) == ALIVE, what="it has recovered")
 
 
-def test_a_worker_that_keeps_dying_fails(processes: Processes) -> None:
-    _, port = supervise(processes, "crash")
+@pytest.mark.parametrize("work", ["crash", "hang"])
+def test_a_worker_that_never_gets_going_fails(processes: Processes, work: str) -> None:
+    _, port = supervise(processes, work)
     wait_until(lambda: health.ask(port) == (False, "The worker keeps dying soon after its start."), what="it fails")
 
 
@@ -87,16 +95,6 @@ def test_clients_that_send_nothing_hold_up_no_check(processes: Processes) -> Non
         silent = [stack.enter_context(socket.create_connection(address, WAIT_TIMEOUT)) for _ in range(MOST_CLIENTS + 1)]
         assert silent[0].recv(1) == b""
         wait_until(lambda: health.ask(port) == ALIVE, what="it still answers")
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="systemd runs only on Linux")
-def test_systemds_watchdog_hears_from_a_worker(processes: Processes) -> None:
-    name = uuid.uuid4().hex
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        systemd.bind(f"\0{name}")
-        systemd.settimeout(WAIT_TIMEOUT)
-        supervise(processes, "beat", NOTIFY_SOCKET=f"@{name}", WATCHDOG_USEC="90000000")
-        assert systemd.recv(100) == b"WATCHDOG=1"
 
 
 @pytest.mark.parametrize("address", ["", "0", "70000", "http://127.0.0.1:8001"])
