@@ -53,7 +53,7 @@ BACKUP_FOLDER = env.read(
 )
 # How many nightly backups stay, at most. Those of `backup --keep` are counted separately.
 BACKUPS_KEPT = env.number("BACKUPS_KEPT", default=14, at_least=1)
-# The database's URL for backups, with a role that may read all tables. Only needed if the scheduler's role is limited.
+# The database's URL for backups, with a role that may read all tables. Needed for a limited role or a pooler.
 BACKUP_DATABASE: dict[str, Any] = env.read(
     "BACKUP_DATABASE_URL", database_url.read, default={}, example=database_url.EXAMPLE
 )

@@ -27,7 +27,8 @@ class CreateFunctions(RunSQL):
         with schema_editor.connection.cursor() as cursor:
             cursor.execute(f"SELECT {SCHEMA}")
             (schema,) = cursor.fetchone()
-        statements = str(self.sql).replace(PUBLIC_PATH, f"SET search_path = {schema}, pg_temp")
+        written = [self.sql] if isinstance(self.sql, str) else self.sql
+        statements = [str(each).replace(PUBLIC_PATH, f"SET search_path = {schema}, pg_temp") for each in written]
         RunSQL(statements).database_forwards(app_label, schema_editor, from_state, to_state)
 
 
@@ -41,7 +42,7 @@ class SquashedMigration(Migration):
         super().__init__(name, app_label)
         self.operations = [  # type: ignore[misc]  # Django gives each instance its own list too
             CreateFunctions(**operation.deconstruct()[2])
-            if isinstance(operation, RunSQL) and PUBLIC_PATH in operation.sql
+            if isinstance(operation, RunSQL) and PUBLIC_PATH in str(operation.sql)
             else operation
             for operation in self.operations
         ]

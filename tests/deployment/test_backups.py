@@ -68,7 +68,7 @@ def ages(name: str = folder.BACKUP_NAME) -> list[float]:
 def test_a_backup_has_the_pictures_of_bottles_and_no_other_photos(tmp_path: Path) -> None:
     run("backup")
     (backup,) = tmp_path.glob("*.dump")
-    pg_restore = Path(saving.check_access(connection)).with_name("pg_restore")
+    pg_restore = Path(saving.plan_dump(connection)[0]).with_name("pg_restore")
     contents = subprocess.run([pg_restore, "--list", backup], capture_output=True, text=True, check=True).stdout
     assert "TABLE DATA public cellars_bottlephoto" in contents
     assert "TABLE public cellars_labelphoto" in contents
@@ -118,9 +118,9 @@ def test_a_failure_of_the_job_names_the_remedy(settings: Any, tmp_path: Path) ->
 @pytest.mark.slow
 def test_a_limited_role_is_told_which_setting_it_needs(acting: As, settings: Any) -> None:
     with acting(Role.WORKER), pytest.raises(BackupError, match=r"_worker cannot read all.*BACKUP_DATABASE_URL"):
-        saving.check_access(connection)
+        saving.plan_dump(connection)
     with acting(Role.OWNER):
-        assert saving.check_access(connection).name == "pg_dump"
+        assert Path(saving.plan_dump(connection)[0]).name == "pg_dump"
     settings.BACKUP_DATABASE = {"USER": "for_backups"}
     assert programs.environment_for(saving.connect_for_backup())["PGUSER"] == "for_backups"
     assert connection.settings_dict["USER"] != "for_backups"

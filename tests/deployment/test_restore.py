@@ -25,7 +25,7 @@ from tests.deployment.test_doctor import assert_names
 from tests.released import RELEASES, dumps
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data import erase_account
-from winecellar.deployment.backups import erasures, folder, restoring
+from winecellar.deployment.backups import erasures, folder, restoring, target
 from winecellar.deployment.backups.programs import find_pg_dump
 from winecellar.deployment.database_roles import Role
 from winecellar.deployment.doctor.finding import FindingLevel
@@ -98,7 +98,8 @@ def test_a_restore_brings_back_the_data_and_the_rights(site: Site, role: str) ->
     site.make_roles()
     site.ask(f"CREATE ROLE {NAME}_analyst; GRANT SELECT (name), DELETE ON pricing_merchant TO {NAME}_analyst")
     before, path = site.ask(OBJECTS), site.back_up()
-    site.ask(f"UPDATE pricing_merchant SET name = 'wrong'; SET ROLE {NAME}_owner; CREATE TABLE newer (id int)")
+    site.ask(f"UPDATE pricing_merchant SET name = 'wrong'; SET ROLE {NAME}_owner; CREATE TABLE pricing_newer (id int)")
+    site.ask("INSERT INTO django_migrations (app, name, applied) VALUES ('pricing', '9999_newer_release', now())")
     with psycopg.connect(site.url), pytest.raises(AssertionError, match=r"Stop the site first.*: 1 of"):
         site.run("restore", "--no-input", role=role)
     report = site.run("restore", "--no-input", role=role)
@@ -130,7 +131,7 @@ def test_a_restore_can_be_undone_and_its_safety_copy_is_not_the_newest_backup(si
 )
 def test_a_restore_that_fails_half_way_leaves_the_site_as_it_was(site: Site, damage: str, error: str) -> None:
     if damage == "refused":
-        site.ask("CREATE SCHEMA other; CREATE TYPE other.gone AS ENUM (); CREATE TABLE mine (value other.gone)")
+        site.ask("CREATE SCHEMA other; CREATE TYPE other.gone AS ENUM (); ALTER TABLE jobs_pace ADD mine other.gone")
     if damage == "not migratable":
         site.ask("UPDATE django_migrations SET app = 'hidden' WHERE app = 'deployment'")
     path = Path(site.back_up())
@@ -155,7 +156,7 @@ def test_the_safety_copy_stays_if_a_restore_loses_its_connection(site: Site) -> 
         "CREATE SCHEMA other;"
         " CREATE FUNCTION other.leave() RETURNS event_trigger LANGUAGE plpgsql"
         " AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); END';"
-        " CREATE EVENT TRIGGER leave ON sql_drop EXECUTE FUNCTION other.leave()"
+        " CREATE EVENT TRIGGER leave ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION other.leave()"
     )
     with pytest.raises(AssertionError, match="The restore was interrupted"):
         site.run("restore", "--no-input")
@@ -167,12 +168,12 @@ def test_the_safety_copy_stays_if_a_restore_loses_its_connection(site: Site) -> 
 def test_an_empty_or_damaged_database_does_not_block_a_restore(site: Site, state: str) -> None:
     site.back_up()
     if state == "damaged":
-        site.ask("CREATE TABLE broken AS SELECT 1 AS n")
-        site.ask("UPDATE pg_class SET relfilenode = 4000000000 WHERE relname = 'broken'")  # as if its file were lost
+        # As if its file were lost.
+        site.ask("UPDATE pg_class SET relfilenode = 4000000000 WHERE relname = 'pricing_rawbody'")
     else:
         site.ask("DROP SCHEMA public CASCADE" + "; CREATE SCHEMA public" * (state == "empty"))
     report = site.run("restore", "--no-input")
-    assert ("damaged tables: broken" if state == "damaged" else "did not know all erasures") in report
+    assert ("damaged tables: pricing_rawbody" if state == "damaged" else "did not know all erasures") in report
     assert site.ask(MERCHANTS) == [(MERCHANT,)]
 
 
@@ -194,7 +195,7 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
         subprocess.run([find_pg_dump(version), "-Fc", "--no-owner", "--no-acl", f"-f{path}", url], check=True)
     finally:
         databases.drop(f"{NAME}_old")
-    site.run("restore", str(path), "--no-input", role="owner")
+    assert "Left out" not in site.run("restore", str(path), "--no-input", role="owner")
     assert site.ask(f"{MERCHANTS} ORDER BY id") == merchants != []
     site.run("migrate", "--check", role="worker")
     after = site.ask(OBJECTS)
@@ -238,7 +239,7 @@ def not_loading(monkeypatch: pytest.MonkeyPatch, settings: Any, tmp_path: Path) 
     settings.BACKUP_FOLDER = tmp_path
     load = Mock(side_effect=restoring.BackupError("Loading."))
     monkeypatch.setattr(restoring, "load", load)
-    monkeypatch.setattr(restoring, "refuse_running_site", lambda: None)
+    monkeypatch.setattr(target, "refuse_running_site", lambda site: None)
     return load
 
 

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import psutil
@@ -54,13 +54,20 @@ def pooled(sandbox: Sandbox, tmp_path: Path, request: pytest.FixtureRequest) -> 
     # Only the test of a leak has one connection. In the others, this would cut off a worker on a busy machine.
     idle_limit = LEAK_SECONDS if size == 1 else 0
     sandbox.execute("TRUNCATE test_effect, jobs_message, jobs_delivery, processed_messages")
+    options = f"pool_mode = transaction\ndefault_pool_size = {size}\nidle_transaction_timeout = {idle_limit}"
+    with run_pgbouncer(tmp_path, f"host={sandbox.cluster.socket_dir} user=postgres", options) as url:
+        yield sandbox, url
+
+
+@contextmanager
+def run_pgbouncer(tmp_path: Path, server: str, options: str) -> Iterator[str]:
+    """Yields the DATABASE_URL of a pool of connections to `server`."""
     port = free_port()
     config = tmp_path / "pgbouncer.ini"
     config.write_text(
-        f"[databases]\nsandbox = host={sandbox.cluster.socket_dir} user=postgres\n"
+        f"[databases]\nsandbox = {server}\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n"
-        f"pool_mode = transaction\ndefault_pool_size = {size}\nserver_reset_query_always = 0\n"
-        f"idle_transaction_timeout = {idle_limit}\nadmin_users = postgres\n"
+        f"server_reset_query_always = 0\nadmin_users = postgres\n{options}\n"
     )
     # PgBouncer refuses to run as root, and its user must be one that the server's socket accepts.
     user = "postgres" if os.geteuid() == 0 else None
@@ -82,10 +89,12 @@ def pooled(sandbox: Sandbox, tmp_path: Path, request: pytest.FixtureRequest) -> 
             assert pooler.poll() is None, (tmp_path / "pgbouncer.log").read_text()
             return False
 
-    wait_until(answers, what="the pooler answers")
-    yield sandbox, url
-    pooler.terminate()
-    pooler.wait()
+    try:
+        wait_until(answers, what="the pooler answers")
+        yield url
+    finally:
+        pooler.terminate()
+        pooler.wait()
 
 
 @pytest.mark.soak

@@ -15,7 +15,9 @@ from django.db.utils import ProgrammingError
 from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.lib.database.schemas import find_schema, unquote
 from winecellar.deployment.database_roles import EVERYTHING, Role, declared_rights, role_name
+from winecellar.deployment.inventory import Inventory, take_inventory
 
 # Admin is a member of both.
 PROCESSES = (Role.WEB, Role.WORKER)
@@ -37,32 +39,38 @@ OWNERS_FUNCTIONS = {
 
 # The months of the message log are used only through their parent. The partitions of offers have rights of their own.
 IS_MONTH = "oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = to_regclass('jobs_message'))"
+# After make_roles, the owner role has all that is ours, and nothing of other programs.
+IS_OWNERS = """
+(relnamespace, relowner) = (SELECT relnamespace, relowner FROM pg_class WHERE oid = to_regclass('jobs_audit'))
+"""
 TABLES = f"""
-SELECT relname FROM pg_class
-WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT {IS_MONTH} ORDER BY 1
+SELECT relname FROM pg_class WHERE {IS_OWNERS} AND relkind IN ('r', 'p', 'v', 'm') AND NOT {IS_MONTH} ORDER BY 1
 """  # noqa: S608
 MONTHS = f"SELECT relname FROM pg_class WHERE {IS_MONTH}"  # noqa: S608
-# Workers record their current messages there with setval.
-ATTEMPT_SEQUENCES = r"SELECT relname FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
-# Sequences of a column change their owner with the table.
-NOT_YET_OWNED = """
-SELECT 'TABLE', relname, '' FROM pg_class c
-WHERE relnamespace = 'public'::regnamespace AND relowner <> %(owner)s::regrole
-  AND (relkind IN ('r', 'p') OR relkind = 'S' AND NOT EXISTS (
-    SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')))
-UNION ALL
-SELECT 'FUNCTION', proname, pg_get_function_identity_arguments(p.oid) FROM pg_proc p
-WHERE pronamespace = 'public'::regnamespace AND proowner <> %(owner)s::regrole
-  AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.objid = p.oid AND d.deptype = 'e')
+SEQUENCES = f"SELECT relname FROM pg_class WHERE {IS_OWNERS} AND relkind = 'S'"  # noqa: S608
+ATTEMPT_SEQUENCE_PREFIX = "jobs_attempt_"  # workers record their current messages there with setval
+HAS_OTHER_SCHEMAS = """
+SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname NOT IN ('public', 'information_schema'))
+"""
+OTHER_SITE = """
+SELECT min(relnamespace::regnamespace::text) FROM pg_class
+WHERE relname = 'jobs_audit' AND NOT pg_table_is_visible(oid) AND pg_get_userbyid(relowner) = %s
 """
 
 
+def find_other_site_of(prefix: str) -> str | None:
+    """Returns the schema of another site in this database that has these roles."""
+    schema: str | None = fetch_value(OTHER_SITE, [role_name(prefix, Role.OWNER)])
+    return schema
+
+
 def make_roles(prefix: str) -> list[str]:
-    """Creates the missing roles, makes the owner role own everything, and grants rights. Returns the new roles.
+    """Creates the missing roles, makes the owner role own what is ours, and grants rights. Returns the new roles.
 
     Must run as a superuser, or as the database's owner with CREATEROLE. New roles can log in, but have no password.
     """
     created = []
+    inventory = take_inventory()
     with transaction.atomic():
         for role in Role:
             if not fetch_tuples("SELECT FROM pg_roles WHERE rolname = %s", [role_name(prefix, role)]):
@@ -71,12 +79,12 @@ def make_roles(prefix: str) -> list[str]:
         owner = role_name(prefix, Role.OWNER)
         _run("GRANT {}, {} TO {}", *(role_name(prefix, each) for each in (*PROCESSES, Role.ADMIN)))
         _run("GRANT {} TO CURRENT_USER", owner)
-        _run("GRANT USAGE, CREATE ON SCHEMA public TO {}", owner)
-        for kind, object_name, arguments in fetch_tuples(NOT_YET_OWNED, {"owner": owner}):
-            signature = sql.SQL(f"({arguments})") if kind == "FUNCTION" else sql.SQL("")
-            statement = sql.SQL("ALTER {} {}{} OWNER TO {}")
-            execute(statement.format(sql.SQL(kind), sql.Identifier(object_name), signature, sql.Identifier(owner)))
-        _restrict_access(prefix)
+        _run("GRANT USAGE, CREATE ON SCHEMA {} TO {}", unquote(inventory.schema), owner)
+        for each in inventory.ours:
+            follows_its_table = each.kind == "SEQUENCE" and each.parent
+            if each.owner != owner and not follows_its_table:
+                execute(f"ALTER {each.kind} {each.identifier} OWNER TO {sql.Identifier(owner).as_string()}")
+        _restrict_access(prefix, inventory)
         grant_rights(prefix)
     _allow_statistics(prefix)
     return created
@@ -91,13 +99,12 @@ def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
         owner = role_name(prefix, Role.OWNER)
         process_roles = [role_name(prefix, role) for role in PROCESSES]
         for objects, rights in (("TABLES", EVERYTHING), ("SEQUENCES", "USAGE, SELECT")):
-            default = (
-                f"ALTER DEFAULT PRIVILEGES FOR ROLE {{}} IN SCHEMA public GRANT {rights} ON {objects} TO {{}}, {{}}"
-            )
-            _run(default, owner, *process_roles)
-        _run("GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO {}, {}", *process_roles)
-        for (sequence,) in fetch_tuples(ATTEMPT_SEQUENCES):
-            _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
+            default = f"ALTER DEFAULT PRIVILEGES FOR ROLE {{}} IN SCHEMA {{}} GRANT {rights} ON {objects} TO {{}}, {{}}"
+            _run(default, owner, unquote(find_schema()), *process_roles)
+        for (sequence,) in fetch_tuples(SEQUENCES):
+            _run("GRANT USAGE, SELECT ON SEQUENCE {} TO {}, {}", sequence, *process_roles)
+            if sequence.startswith(ATTEMPT_SEQUENCE_PREFIX):
+                _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
         for (table,) in fetch_tuples(TABLES):
             _grant_table(prefix, table, only_add=table in only_add_to)
         for (month,) in fetch_tuples(MONTHS):
@@ -145,14 +152,22 @@ def _grant_table(prefix: str, table: str, *, only_add: bool) -> None:
             _run(f"GRANT {rights} ON {{}} TO {{}}", table, role_name(prefix, role))
 
 
-def _restrict_access(prefix: str) -> None:
-    """Lets only our roles connect, only the owner create tables, and limits the web server's statements."""
+def _restrict_access(prefix: str, inventory: Inventory) -> None:
+    """Lets only our roles connect, only the owner create tables, and limits the web server's statements.
+
+    In a shared schema or database, everybody's rights stay, since other programs may rely on them.
+    """
     database = fetch_value("SELECT current_database()")
-    _run("REVOKE ALL ON DATABASE {} FROM PUBLIC", database)
-    _run("REVOKE CREATE ON SCHEMA public FROM PUBLIC")
+    schema = unquote(inventory.schema)
+    if not inventory.other_table_names:
+        _run("REVOKE CREATE ON SCHEMA {} FROM PUBLIC", schema)
+        if not fetch_value(HAS_OTHER_SCHEMAS):
+            _run("REVOKE ALL ON DATABASE {} FROM PUBLIC", database)
     for role in Role:
         _run("GRANT CONNECT ON DATABASE {} TO {}", database, role_name(prefix, role))
-        _run("GRANT USAGE ON SCHEMA public TO {}", role_name(prefix, role))
+        _run("GRANT USAGE ON SCHEMA {} TO {}", schema, role_name(prefix, role))
+        if schema != "public":
+            _run("ALTER ROLE {} IN DATABASE {} SET search_path = {}", role_name(prefix, role), database, schema)
     for role in (Role.WORKER, Role.OWNER):  # rebuilt projections are compared in temporary tables
         _run("GRANT TEMPORARY ON DATABASE {} TO {}", database, role_name(prefix, role))
     web_limit = int(settings.WEB_STATEMENT_LIMIT.total_seconds() * 1000)

@@ -24,6 +24,8 @@ from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat, Program, Supervis
 from jobs.worker.preloading import import_task_modules
 from winecellar import embedded_postgres
 from winecellar.config.log_config import show_only_problems
+from winecellar.deployment.backups.programs import BackupError
+from winecellar.deployment.backups.saving import check_folder
 from winecellar.deployment.database_roles import Role, role_name
 from winecellar.deployment.grants import make_roles
 from winecellar.deployment.web_server import run_web_server
@@ -42,6 +44,8 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
     if settings.SERVE_IS_QUIET:
         set_up_processes(show_only_problems)
     announce_start()
+    if settings.NIGHTLY_BACKUP and ("scheduler" in names or not names):
+        _warn_of_backup_folder()
     programs = [Program(name, run) for name, run in PROGRAMS.items() if name in names or not names]
     postgres = [] if os.environ.get("DATABASE_URL") else [Program("keep-postgres", _keep_postgres_running)]
     services = [replace(program, stops_last=True) for program in (*postgres, *first)]
@@ -81,6 +85,13 @@ def _migrate(heartbeat: Heartbeat) -> int:
     if not os.environ.get("DATABASE_URL"):
         make_roles(settings.DATABASE_ROLES)
     return 0
+
+
+def _warn_of_backup_folder() -> None:
+    try:
+        check_folder()
+    except BackupError as error:
+        log.warning("backup.folder_not_writable", reason=str(error))
 
 
 def _run_command(command: type[ProcessCommand], heartbeat: Heartbeat) -> int:

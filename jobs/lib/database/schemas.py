@@ -20,6 +20,10 @@ def find_schema() -> str:
     return fetch_value(f"SELECT {SCHEMA}") or ""
 
 
+def unquote(identifier: str) -> str:
+    return identifier[1:-1].replace('""', '"') if identifier.startswith('"') else identifier
+
+
 def take_lock(name: str) -> None:
     """Waits for this installation's advisory lock of that name, and holds it until the transaction ends."""
     fetch_value(f"SELECT pg_advisory_xact_lock(hashtextextended(%s, {SCHEMA_KEY}))", [name])

@@ -14,6 +14,7 @@ from winecellar.deployment.backups.archive import Archive, open_archive
 from winecellar.deployment.backups.folder import find_backups
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.disk.space import format_bytes
+from winecellar.deployment.wording import shorten
 
 PROGRESS_SECONDS = 10
 
@@ -37,13 +38,18 @@ class BackupCommand(BaseCommand):
             self._shown_at = time.monotonic()
             self.say(f"  {format_bytes(done)} so far")
 
-    def open(self, file: Path | None) -> Archive:
+    def open(self, file: Path | None, schema: str) -> Archive:
         """Opens a file, by default the newest backup. A name alone can also mean a file in BACKUP_FOLDER."""
         path = file or next(reversed(find_backups()), None)
         if path is None:
             raise BackupError(f"There is no backup in {settings.BACKUP_FOLDER} (BACKUP_FOLDER). Specify a file.")
         if path == Path(path.name) and not path.exists() and (settings.BACKUP_FOLDER / path).exists():
             path = settings.BACKUP_FOLDER / path
-        archive = open_archive(path)
+        archive = open_archive(path, schema)
         self.say(f"{archive.path} has the data of {utc(archive.saved_at)}.")
+        self.show_left_out(archive.contents.other_table_names)
         return archive
+
+    def show_left_out(self, tables: list[str]) -> None:
+        if tables:
+            self.say(f"Left out, since no installed app creates these tables: {shorten(tables)}.")

@@ -1,68 +1,42 @@
-"""Replaces the database's content with a backup, or tries that in a temporary database.
+"""Replaces the site's tables with those of a backup.
 
-Guarantee: the content is replaced in one transaction, so after an error or a crash in it nothing has changed.
+Guarantee: they are replaced in one transaction, so after an error or a crash in it nothing has changed. Nothing is
+dropped with CASCADE, so Postgres itself refuses to take another program's view or foreign key along.
 """
 
 from __future__ import annotations
 
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import IO
 
 from django.core.management import CommandError, call_command
-from django.db import Error, connection
+from django.db import Error, connection, transaction
 from django.db.models import F
 from psycopg import sql
+from psycopg.errors import DependentObjectsStillExist
 
-from jobs.lib.database import connection_is_lost, describe_error, execute, fetch_tuples, fetch_value
+from jobs.lib.database import describe_error, execute, fetch_tuples, fetch_value
 from jobs.models import JobLock, JobRun
 from winecellar.deployment.backups.archive import Archive
 from winecellar.deployment.backups.programs import BackupError, environment_for
 from winecellar.deployment.backups.rights import SiteRights, apply_rights
 from winecellar.deployment.backups.saving import OnProgress
-from winecellar.deployment.disk.space import format_bytes, measure_database_disk
+from winecellar.deployment.inventory import Inventory, take_inventory
+from winecellar.deployment.wording import shorten
 
 BACKUP_JOB = "backup"
-CLOSING_SECONDS = 3
 CHUNK_BYTES = 1 << 20
-# Postgres hides the type of other roles' sessions. Its own workers, such as autovacuum, have no user.
-OTHER_SESSIONS = """
-SELECT usename, count(*) FROM pg_stat_activity
-WHERE datname = current_database() AND pid <> pg_backend_pid() AND usename IS NOT NULL
-  AND coalesce(backend_type, 'client backend') = 'client backend'
-GROUP BY 1 ORDER BY 1
+LIMITS = "SET LOCAL client_min_messages = warning; SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '10s';"
+DROP_ORDER = ("VIEW", "MATERIALIZED VIEW", "TABLE", "SEQUENCE", "ROUTINE", "TYPE")
+# Tables need the functions of their triggers and columns, but these functions need a table, so they go first.
+ROUTINES_OF_TABLES = """
+SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND (refclassid = 'pg_class'::regclass
+  OR refclassid = 'pg_type'::regclass AND refobjid IN (SELECT reltype FROM pg_class))
 """
-TABLES = "SELECT oid::regclass::text FROM pg_class WHERE relnamespace = to_regnamespace('public') AND relkind = 'r'"
-# The schema stays, with its rights and extensions: the owner role may not drop it.
-DROP_EVERYTHING = """
-SET LOCAL client_min_messages = warning;
-SET LOCAL statement_timeout = 0;
-SET LOCAL lock_timeout = '10s';
-DO $$ DECLARE kind text; name text; BEGIN
-  FOR kind, name IN
-    SELECT o.kind, o.name FROM (
-      SELECT tableoid, oid, CASE relkind WHEN 'v' THEN 'VIEW' WHEN 'm' THEN 'MATERIALIZED VIEW' WHEN 'S' THEN 'SEQUENCE'
-        ELSE 'TABLE' END, oid::regclass::text, CASE relkind WHEN 'S' THEN 2 ELSE 1 END
-      FROM pg_class WHERE relnamespace = to_regnamespace('public') AND relkind IN ('r', 'p', 'v', 'm', 'S')
-      UNION ALL
-      SELECT tableoid, oid, 'ROUTINE', oid::regprocedure::text, 3
-      FROM pg_proc WHERE pronamespace = to_regnamespace('public')
-      UNION ALL
-      SELECT tableoid, oid, 'TYPE', oid::regtype::text, 4
-      FROM pg_type WHERE typnamespace = to_regnamespace('public') AND typtype IN ('d', 'e')
-    ) o (class, id, kind, name, step)
-    WHERE NOT EXISTS (SELECT FROM pg_depend WHERE classid = o.class AND objid = o.id AND deptype = 'e')
-    ORDER BY step
-  LOOP
-    EXECUTE format('DROP %s IF EXISTS %s CASCADE', kind, name);
-  END LOOP;
-END $$;
-"""
-# pg_restore 17 and later begin with this setting, which older servers refuse.
-TRANSACTION_TIMEOUT = b"\nSET transaction_timeout = 0;\n"
+OWN_SCHEMA = "an empty schema or database (docs/hosting/database.md#move-to-another-schema)"
 PSQL_STOPPED_AT_ERROR = 3  # its exit code with ON_ERROR_STOP
 
 
@@ -70,41 +44,57 @@ class InterruptedRestoreError(CommandError):
     """psql or its connection ended, so the transaction may have been committed."""
 
 
-def refuse_running_site() -> None:
-    """Waits a moment, since the session of a closed connection ends a little later."""
-    deadline = time.monotonic() + CLOSING_SECONDS
-    while sessions := fetch_tuples(OTHER_SESSIONS):
-        if time.monotonic() > deadline:
-            listed = ", ".join(f"{count} of {role}" for role, count in sessions)
-            raise BackupError(f"Stop the site first. The database has other connections: {listed}.")
-        time.sleep(0.1)
+def refuse_harm_to_others(inventory: Inventory) -> None:
+    """Raises BackupError if a restore would replace another program's data, or drop what it depends on."""
+    if inventory.ours and not inventory.has_site:
+        names = shorten([each.name for each in inventory.tables or inventory.ours])
+        raise BackupError(
+            f"The schema {inventory.schema} has no winecellar site, but the backup would replace {names} there."
+            f" Check DATABASE_URL, or restore to {OWN_SCHEMA}."
+        )
+    if inventory.other_apps and inventory.other_table_names:
+        raise BackupError(
+            f"The schema {inventory.schema} has Django apps that this site has not installed:"
+            f" {shorten(sorted(inventory.other_apps))}. A restore would replace their migrations, permissions and"
+            f" sessions too. Restore to {OWN_SCHEMA}."
+        )
 
 
-def has_tables() -> bool:
-    return bool(fetch_tuples(TABLES))
+def refuse_dependent_objects(inventory: Inventory) -> None:
+    """Tries to drop our objects, and rolls that back. It locks them, so the site must have stopped."""
+    try:
+        with transaction.atomic():
+            execute(_drop_statements(inventory))
+            transaction.set_rollback(True)
+    except Error as error:
+        if not isinstance(error.__cause__, DependentObjectsStillExist):
+            raise BackupError(f"The site's tables cannot be replaced: {describe_error(error)}.") from None
+        raise BackupError(
+            f"Other objects depend on the site's tables:\n{error.__cause__.diag.message_detail}\n"
+            f"Drop them and create them again afterwards, or restore to {OWN_SCHEMA}."
+        ) from None
 
 
-def find_damaged_tables() -> list[str]:
-    """Reads every row, and returns the tables where that fails."""
-    damaged = []
-    for (table,) in fetch_tuples(TABLES):
-        try:
-            fetch_value(f"SELECT sum(length(whole_row::text)) FROM {table} whole_row")  # noqa: S608  # quoted
-        except Error as error:
-            if connection_is_lost(error):
-                raise
-            damaged.append(table)
-    return damaged
+def _drop_statements(inventory: Inventory) -> str:
+    """The schema stays, with its rights and extensions: the owner role may not drop it."""
+    first = {oid for (oid,) in fetch_tuples(ROUTINES_OF_TABLES)}
+    groups = [[each for each in inventory.ours if each.kind == "ROUTINE" and each.oid in first]]
+    groups += [[each for each in inventory.ours if each.kind == kind] for kind in DROP_ORDER]
+    statements = [
+        f"DROP {group[0].kind} IF EXISTS {', '.join(each.identifier for each in group)};" for group in groups if group
+    ]
+    return "\n".join([LIMITS, *statements])
 
 
-def load(archive: Archive, rights: SiteRights, on_progress: OnProgress) -> None:
-    """Replaces everything in the schema with the content of the archive, owned by the same role as before.
+def load(archive: Archive, schema: str, rights: SiteRights, on_progress: OnProgress) -> None:
+    """Replaces what is ours in the schema with the content of the archive, owned by the same role as before.
 
     After a BackupError, nothing has changed.
     """
-    as_owner = sql.SQL("SET LOCAL ROLE {};\n").format(sql.Identifier(rights.owner)).as_string()
-    if fetch_value("SELECT to_regnamespace('public')") is None:
-        as_owner += "CREATE SCHEMA public;\n"
+    inventory = take_inventory(schema)
+    start = f"BEGIN;{_drop_statements(inventory)}\nSET LOCAL ROLE {sql.Identifier(rights.owner).as_string()};\n"
+    if fetch_value("SELECT to_regnamespace(%s)", [schema]) is None:
+        start += f"CREATE SCHEMA {schema};\n"
     connection.close()
     options = ["--no-psqlrc", "--no-password", "--quiet", "--set=ON_ERROR_STOP=1", "--output=/dev/null"]
     command = [f"{archive.programs}/psql", *options]
@@ -116,8 +106,8 @@ def load(archive: Archive, rights: SiteRights, on_progress: OnProgress) -> None:
             subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stderr=errors) as psql,  # noqa: S603
         ):
             assert psql.stdin
-            psql.stdin.write(f"BEGIN;{DROP_EVERYTHING}{as_owner}".encode())
-            with archive.read_sql() as script:
+            psql.stdin.write(start.encode())
+            with archive.read_script(inventory) as script:
                 _copy(script, psql.stdin, on_progress)
             psql.stdin.write(b"COMMIT;\n")
         code = psql.wait()
@@ -129,11 +119,13 @@ def load(archive: Archive, rights: SiteRights, on_progress: OnProgress) -> None:
             raise InterruptedRestoreError(f"{reason}\nThe restore was interrupted. Run the command again.")
 
 
-def _copy(script: IO[bytes], psql: IO[bytes], on_progress: OnProgress) -> None:
-    done = psql.write(script.read(CHUNK_BYTES).replace(TRANSACTION_TIMEOUT, b"\n", 1))
-    while chunk := script.read(CHUNK_BYTES):
-        done += psql.write(chunk)
-        on_progress(done)
+def _copy(script: Iterator[bytes], psql: IO[bytes], on_progress: OnProgress) -> None:
+    done = reported = 0
+    for line in script:
+        done += psql.write(line)
+        if done - reported >= CHUNK_BYTES:
+            reported = done
+            on_progress(done)
 
 
 def prepare_for_use(rights: SiteRights) -> None:
@@ -144,7 +136,7 @@ def prepare_for_use(rights: SiteRights) -> None:
         execute("RESET ROLE")
         apply_rights(rights)
         _finish_backup_run()
-        execute(f"ANALYZE {', '.join(table for (table,) in fetch_tuples(TABLES))}")
+        execute(f"ANALYZE {', '.join(table.identifier for table in take_inventory().tables if not table.parent)}")
     except (Error, CommandError) as error:
         raise BackupError(f"The data cannot be updated to this release: {describe_error(error)}") from error
 
@@ -154,39 +146,3 @@ def _finish_backup_run() -> None:
     running = JobRun.objects.filter(job=BACKUP_JOB, outcome=JobRun.Outcome.RUNNING)
     JobLock.objects.filter(job=BACKUP_JOB).update(token=None, owner="", taken_at=None, expires_at=None, run=None)
     running.update(outcome=JobRun.Outcome.RAN, token=None, ended_at=F("started_at"))
-
-
-@contextmanager
-def temporary_database() -> Iterator[None]:
-    """Points this process at a new, empty database on the same server, and drops it afterwards."""
-    ((site, role, may_create, size),) = fetch_tuples(
-        "SELECT current_database(), quote_ident(rolname), rolcreatedb OR rolsuper, pg_database_size(current_database())"
-        " FROM pg_roles WHERE rolname = current_user"
-    )
-    if not may_create:
-        raise BackupError(
-            f"The check needs a temporary database, which the role {role} may not create. Run this in psql as a"
-            f" superuser: ALTER ROLE {role} CREATEDB;"
-        )
-    name = f"{site[:30]}_temporary_backup_check"
-    identifier = sql.Identifier(name)
-    execute(sql.SQL("DROP DATABASE IF EXISTS {}").format(identifier))  # left by a crash
-    space = measure_database_disk()
-    if space and space.free < 1.5 * size:  # with its indexes' sort files and the write-ahead log
-        raise BackupError(
-            f"The check needs {format_bytes(1.5 * size)} on the database's disk, and {format_bytes(space.free)} are"
-            " free. Free some space, or check a copy of the file on another machine."
-        )
-    execute(sql.SQL("CREATE DATABASE {} TEMPLATE template0").format(identifier))
-    try:
-        execute(sql.SQL("REVOKE ALL ON DATABASE {} FROM PUBLIC").format(identifier))
-        _switch_to(name)
-        yield
-    finally:
-        _switch_to(site)
-        execute(sql.SQL("DROP DATABASE {}").format(identifier))
-
-
-def _switch_to(database: str) -> None:
-    connection.close()
-    connection.settings_dict["NAME"] = database

@@ -12,26 +12,30 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.database_roles import Role, role_name
 from winecellar.deployment.grants import OWNERS_FUNCTIONS, grant_rights
+from winecellar.deployment.inventory import take_inventory
 
-# Of an empty database: the owner role if make_roles has run there, else the database's owner if we can act as it.
+# Of an empty database: the owner role if make_roles has run there, else the owner of the schema or of the database
+# if we can act as it.
 OWNER = """
 SELECT pg_get_userbyid(owner), pg_has_role(owner, 'USAGE'), current_user FROM coalesce(
-  (SELECT relowner FROM pg_class WHERE oid = to_regclass('public.jobs_audit')),
+  (SELECT relowner FROM pg_class WHERE oid = to_regclass('jobs_audit')),
   (SELECT grantee FROM pg_namespace, aclexplode(nspacl)
-   WHERE nspname = 'public' AND privilege_type = 'CREATE' AND pg_get_userbyid(grantee) = %s LIMIT 1),
+   WHERE nspname = current_schema() AND privilege_type = 'CREATE' AND pg_get_userbyid(grantee) = %s LIMIT 1),
+  (SELECT nspowner FROM pg_namespace
+   WHERE nspname = nullif(current_schema(), 'public') AND pg_has_role(nspowner, 'USAGE')),
   (SELECT datdba FROM pg_database WHERE datname = current_database() AND pg_has_role(datdba, 'USAGE')),
   (SELECT oid FROM pg_roles WHERE rolname = current_user)) owner
 """
 OBJECTS = """
 SELECT format('%%s %%I', CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, relname), '', relowner, relacl
-FROM pg_class WHERE relnamespace = to_regnamespace('public')
+FROM pg_class WHERE oid = ANY(%(ours)s::oid[])
 UNION ALL
 SELECT format('TABLE %%I', relname), format('(%%I)', attname), relowner, attacl
 FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
-WHERE relnamespace = to_regnamespace('public') AND NOT attisdropped
+WHERE c.oid = ANY(%(ours)s::oid[]) AND NOT attisdropped
 UNION ALL
 SELECT format('ROUTINE %%s', oid::regprocedure), '', proowner, proacl
-FROM pg_proc WHERE pronamespace = to_regnamespace('public')
+FROM pg_proc WHERE oid = ANY(%(ours)s::oid[])
 """
 GRANTS = f"""
 SELECT name, columns, privilege_type, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
@@ -62,7 +66,8 @@ def read_rights() -> SiteRights:
     ours = [role_name(settings.DATABASE_ROLES, role) for role in Role]
     all_exist = fetch_value("SELECT count(*) FROM pg_roles WHERE rolname = ANY(%s)", [ours]) == len(ours)
     has_roles = all_exist and owner == owner_role
-    return SiteRights(owner, has_roles, fetch_tuples(GRANTS, {"except": ours if has_roles else []}))
+    grants = fetch_tuples(GRANTS, {"ours": take_inventory().oids, "except": ours if has_roles else []})
+    return SiteRights(owner, has_roles, grants)
 
 
 def apply_rights(rights: SiteRights) -> None:
@@ -70,7 +75,7 @@ def apply_rights(rights: SiteRights) -> None:
     with transaction.atomic():
         execute(f"REVOKE EXECUTE ON FUNCTION {', '.join(PRIVATE_FUNCTIONS)} FROM PUBLIC")
         execute(sql.SQL("REVOKE UPDATE, DELETE, TRUNCATE ON jobs_audit FROM {}").format(sql.Identifier(rights.owner)))
-        existing = {(name, columns) for name, columns, _, _ in fetch_tuples(OBJECTS, {})}
+        existing = {(name, columns) for name, columns, _, _ in fetch_tuples(OBJECTS, {"ours": take_inventory().oids})}
         for name, columns, right, role in rights.grants:
             if (name, columns) in existing:
                 execute(f"GRANT {right} {columns} ON {name} TO {role}")

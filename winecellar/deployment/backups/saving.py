@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import shlex
 import subprocess
 import tempfile
 import time
@@ -20,10 +21,14 @@ from django.db import Error, connection
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from jobs.lib.database import describe_error
+from jobs.lib.database.schemas import SCHEMA
 from winecellar import embedded_postgres
 from winecellar.deployment.backups import folder
 from winecellar.deployment.backups.programs import BackupError, environment_for, find_pg_dump
+from winecellar.deployment.connection_budget import shares_sessions
+from winecellar.deployment.database_setup import find_overlooked_site
 from winecellar.deployment.disk.space import format_bytes, measure_folder
+from winecellar.deployment.inventory import take_inventory
 
 # Called a few times a second with the bytes so far. It may raise to stop the work.
 OnProgress = Callable[[int], None]
@@ -34,9 +39,8 @@ RESERVE_SHARE, RESERVE_BYTES = 0.05, 1_000_000_000
 STAGING_TABLES = "pricing_stage_*"
 PHOTOS_TABLE = "cellars_labelphoto"  # we promise to delete its rows within an hour
 SERVER_AND_RIGHTS = """
-SELECT current_setting('server_version_num')::int / 10000, current_user, NOT EXISTS (
-  SELECT FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p')
-    AND NOT has_table_privilege(oid, 'SELECT'))
+SELECT current_setting('server_version_num')::int / 10000, current_setting('server_encoding'), current_user,
+       (SELECT bool_and(has_table_privilege(id, 'SELECT')) FROM unnest(%s::oid[]) id)
 """
 
 
@@ -48,12 +52,12 @@ def save_backup(
     With `keep`, it is one of so many kept backups; otherwise it rotates. `adopt`: names of files that rotate too.
     """
     with closing(connect_for_backup()) as database, _locked_folder(on_progress) as lock:
-        pg_dump = check_access(database)
+        command = plan_dump(database)
         if adopt:
             folder.mark_as_rotating(adopt)
         last_size = sum(folder.list_sizes(folder.find_backups())[-1:])
         folder.thin_out(room_for=last_size, on_delete=on_delete)
-        path = _dump(database, [pg_dump], folder.BACKUP_NAME, lock, on_progress)
+        path = _dump(database, command, folder.BACKUP_NAME, lock, on_progress)
         now = datetime.now(UTC)
         if keep is None:
             folder.mark_as_rotating([path.name])
@@ -68,7 +72,7 @@ def save_backup(
 def save_safety_copy(*, without_rows_of: Sequence[str], on_progress: OnProgress) -> Path:
     """Saves the database of DATABASE_URL under a name that is not a backup's. Deletes nothing."""
     with closing(connection.copy()) as database, _locked_folder(on_progress) as lock:
-        command: list[Path | str] = [check_access(database)]
+        command = plan_dump(database)
         command += [f"--exclude-table-data={table}" for table in without_rows_of]
         return _dump(database, command, folder.SAFETY_COPY_NAME, lock, on_progress)
 
@@ -83,19 +87,67 @@ def connect_for_backup() -> BaseDatabaseWrapper:
     return database
 
 
-def check_access(database: BaseDatabaseWrapper) -> Path:
-    """Returns the pg_dump for this database. Raises BackupError if there is none, or if the role cannot read all."""
+def plan_dump(database: BaseDatabaseWrapper) -> list[str]:
+    """Returns pg_dump with the options that choose what is ours. Raises BackupError if it cannot or must not run."""
     try:
+        refuse_pooler(database)
+        inventory = take_inventory(_find_site_schema(), database)
         with database.cursor() as cursor:
-            major, role, can_read = cursor.execute(SERVER_AND_RIGHTS).fetchone()
+            cursor.execute(SERVER_AND_RIGHTS, [[table.oid for table in inventory.tables]])
+            major, encoding, role, can_read = cursor.fetchone()
     except Error as error:
         raise BackupError(f"Cannot connect to the database for a backup: {describe_error(error)}.") from None
+    if not inventory.has_site:
+        raise BackupError(str(find_overlooked_site() or "The database has no site to back up. Check its URL."))
     if not can_read:
         raise BackupError(
             f"The database role {role} cannot read all tables. Set BACKUP_DATABASE_URL to the URL of the role that owns"
             " them. If you back up in another way, set NIGHTLY_BACKUP=false."
         )
-    return find_pg_dump(major)
+    return [
+        str(find_pg_dump(major)),
+        f"--encoding={encoding if encoding == 'SQL_ASCII' else 'UTF8'}",  # SQL_ASCII may have bytes that are no text
+        f"--schema={inventory.schema}",  # --table would leave out our functions
+        *(f"--exclude-table={each.identifier}" for each in inventory.others if each.is_relation),
+        f"--exclude-table={inventory.schema}.{STAGING_TABLES}",
+        f"--exclude-table-data={inventory.schema}.{PHOTOS_TABLE}",
+    ]
+
+
+def refuse_pooler(database: BaseDatabaseWrapper) -> None:
+    """pg_dump and its scripts empty the search path of their session, which a pooler would then hand to others."""
+    if shares_sessions(database):
+        raise BackupError(
+            "Backup and restore cannot run through a pooler in transaction mode, since they would break its other"
+            " connections. Set BACKUP_DATABASE_URL to the URL of the database server itself."
+        )
+
+
+def _find_site_schema() -> str:
+    """Asks with DATABASE_URL, since the role for backups may have another search path."""
+    with closing(connection.copy()) as site, site.cursor() as cursor:
+        cursor.execute(f"SELECT {SCHEMA}")
+        return cursor.fetchone()[0] or ""
+
+
+def check_folder() -> None:
+    """Raises BackupError if this user cannot write to BACKUP_FOLDER, or cannot create it. Leaves nothing behind."""
+    wanted = settings.BACKUP_FOLDER.absolute()
+    nearest = next(path for path in (wanted, *wanted.parents) if os.path.lexists(path))
+    try:
+        tempfile.TemporaryFile(dir=nearest).close()
+    except OSError as error:
+        raise _explain_unwritable(error) from None
+
+
+def _explain_unwritable(error: OSError) -> BackupError:
+    message = f"Cannot write to {settings.BACKUP_FOLDER}: {error.strerror}."
+    if not isinstance(error, PermissionError):
+        return BackupError(f"{message} Choose another BACKUP_FOLDER.")
+    command = f"install -d -m 700 -o {os.geteuid()} {shlex.quote(str(settings.BACKUP_FOLDER))}"
+    return BackupError(
+        f"{message} Choose another BACKUP_FOLDER, or run this as root (on the host, for a mounted folder): {command}"
+    )
 
 
 @contextmanager
@@ -113,9 +165,7 @@ def _locked_folder(on_progress: OnProgress) -> Iterator[int]:
         finally:
             os.close(lock)
     except OSError as error:
-        raise BackupError(
-            f"Cannot write to {settings.BACKUP_FOLDER}: {error.strerror}. Choose another BACKUP_FOLDER."
-        ) from None
+        raise _explain_unwritable(error) from None
 
 
 def _try_lock(lock: int) -> bool:
@@ -130,15 +180,12 @@ def _unfinished() -> Path:
     return Path(settings.BACKUP_FOLDER, ".unfinished.dump")
 
 
-def _dump(
-    database: BaseDatabaseWrapper, pg_dump: Sequence[Path | str], name: str, lock: int, on_progress: OnProgress
-) -> Path:
+def _dump(database: BaseDatabaseWrapper, pg_dump: Sequence[str], name: str, lock: int, on_progress: OnProgress) -> Path:
     unfinished = _unfinished()
     # The time of the start, since pg_dump saves the data as it is then. A backup of the same second must stay.
     while (path := unfinished.with_name(f"{datetime.now(UTC):{name}}")).exists():
         time.sleep(POLL_SECONDS)
-    options = ["--format=custom", "--no-owner", "--no-acl", "--no-password", f"--exclude-table={STAGING_TABLES}"]
-    options.append(f"--exclude-table-data={PHOTOS_TABLE}")
+    options = ["--format=custom", "--no-owner", "--no-acl", "--no-password"]
     _check_room()
     unfinished.touch(mode=0o600)  # it contains people's data
     try:

@@ -34,16 +34,19 @@ WITHOUT_DATABASE: tuple[Check, ...] = (
     site.check_site_url,
     proxy.check_proxy,
     static_files.check_static_files,
+    storage.check_backup_folder,
     services.check_alarm_receivers,
     services.check_email,
 )
 BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_version,
+    database.check_encoding,
     database.check_standby,
     database.check_clock,
     database.check_durability,
     connections.check_connections,
     connections.check_pooler,
+    connections.check_backup_connection,
     schema.check_migrations,
 )
 AFTER_MIGRATE: tuple[Check, ...] = (
@@ -56,6 +59,7 @@ AFTER_MIGRATE: tuple[Check, ...] = (
     roles.check_grants,
     services.check_replicas,
     storage.check_backup,
+    storage.check_other_tables,
     storage.check_disks,
     storage.check_secret_key,
     queue.check_message_partitions,

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import closing
 
 from django.conf import settings
-from django.db import connection
+from django.db import Error, connection
 from psycopg.pq import ExecStatus
 
 from jobs.lib import database
 from jobs.models import Process
+from winecellar.deployment.backups.programs import BackupError
+from winecellar.deployment.backups.saving import connect_for_backup, refuse_pooler
 from winecellar.deployment.connection_budget import count_needs, read_limits, shares_sessions
 from winecellar.deployment.doctor.database import get_setting
 from winecellar.deployment.doctor.finding import Finding, note, ok, warn
@@ -67,6 +70,19 @@ def check_pooler() -> Iterator[Finding]:
     if settings.PREPARED_STATEMENTS and not _keeps_prepared_statements():
         message = "This pooler keeps no prepared statements, so one of the first requests to each process fails."
         yield note("pooler", message, "Set PREPARED_STATEMENTS=false, or max_prepared_statements in PgBouncer.")
+
+
+def check_backup_connection() -> Iterator[Finding]:
+    if not settings.NIGHTLY_BACKUP:
+        return
+    try:
+        with closing(connect_for_backup()) as backup_connection:
+            refuse_pooler(backup_connection)
+    except BackupError as error:
+        yield warn("pooler", "A scheduler with these settings cannot save backups.", str(error))
+    except Error as error:
+        message = f"Cannot connect to the database for a backup: {database.describe_error(error)}."
+        yield warn("backup", message, "Check BACKUP_DATABASE_URL.")
 
 
 def _keeps_prepared_statements() -> bool:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from datetime import UTC, datetime
 
 from django.conf import settings
 
 from jobs.lib.database import fetch_tuples, fetch_value
+from winecellar.deployment.database_setup import find_encoding_problem
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
+from winecellar.deployment.inventory import take_inventory
 
 OLDEST_MAJOR = 15
 
@@ -16,19 +18,13 @@ QUEUE = "jobs_delivery"
 # Without the staging tables of catalogue files, which are filled once, read once and dropped.
 VACUUM_OFF = """
 SELECT relname FROM pg_class
-WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') AND NOT starts_with(relname, 'pricing_stage_')
+WHERE oid = ANY(%s::oid[]) AND relkind IN ('r', 'p') AND NOT starts_with(relname, 'pricing_stage_')
   AND reloptions::text ~ 'autovacuum_enabled=(off|false|0)' ORDER BY 1
 """
 VACUUMED_OFTEN = """
 SELECT coalesce(reloptions::text ~ 'autovacuum_vacuum_scale_factor', false) FROM pg_class
-WHERE relname = %s
+WHERE oid = to_regclass(%s)
 """
-
-
-def shorten(names: Sequence[str], limit: int = 3) -> str:
-    """Lists the first names and counts the others."""
-    others = f" and {len(names) - limit} others" if len(names) > limit else ""
-    return ", ".join(names[:limit]) + others
 
 
 def get_setting(name: str) -> str:
@@ -42,6 +38,13 @@ def check_version() -> Iterator[Finding]:
         yield fail("database-version", message, f"Upgrade to {OLDEST_MAJOR} or later (docs/hosting/upgrade.md).")
     else:
         yield ok("database-version", f"Postgres {major}")
+
+
+def check_encoding() -> Iterator[Finding]:
+    if problem := find_encoding_problem():
+        yield fail("encoding", problem.message, problem.remedy)
+    else:
+        yield ok("encoding", "UTF8")
 
 
 def is_standby() -> bool:
@@ -103,7 +106,7 @@ def check_autovacuum() -> Iterator[Finding]:
     if get_setting("autovacuum") == "off" or get_setting("track_counts") == "off":
         yield fail("autovacuum", "autovacuum is off, so the queue becomes slower and slower.", AUTOVACUUM_ON)
         return
-    off = fetch_tuples(VACUUM_OFF)
+    off = fetch_tuples(VACUUM_OFF, [take_inventory().oids])
     for (table,) in off:
         remedy = f"Run ALTER TABLE {table} RESET (autovacuum_enabled);"
         yield fail("autovacuum", f"autovacuum is off for {table}, which becomes slower and slower.", remedy)

@@ -9,9 +9,10 @@ from django.conf import settings
 
 from jobs.lib.database import fetch_tuples, fetch_value
 from winecellar.deployment.database_roles import Role, declared_rights, role_name
-from winecellar.deployment.doctor.database import shorten
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok
 from winecellar.deployment.grants import PROCESSES, TABLES
+from winecellar.deployment.inventory import take_inventory
+from winecellar.deployment.wording import shorten
 
 MAKE_ROLES = (
     "Run manage.py make_roles as a superuser, and use the right role in the DATABASE_URL of each process"
@@ -42,7 +43,9 @@ def check_own_role() -> Iterator[Finding]:
 
 def _check_rights(user: str) -> Iterator[Finding]:
     """Checks a role that make_roles did not create: it needs what web servers and workers have together."""
-    needed = {table: rights for (table,) in fetch_tuples(TABLES) if (rights := _needed_rights(table))}
+    inventory = take_inventory()
+    tables = {table for (table,) in fetch_tuples(TABLES)} & {each.name for each in inventory.ours}
+    needed = {table: rights for table in sorted(tables) if (rights := _needed_rights(table))}
     has = {table: _rights(user, table) for table in needed}
     if not any("INSERT" in rights for rights in has.values()):
         message = f"The database role {user} can only read. A process that uses it fails."
@@ -54,7 +57,7 @@ def _check_rights(user: str) -> Iterator[Finding]:
         return
     if lacking := [table for table in needed if not needed[table] <= has[table]]:
         message = f"The database role {user} cannot read or change {shorten(lacking)}, so some queries fail."
-        remedy = f"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {user};"
+        remedy = f"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {inventory.schema} TO {user};"
         yield fail("role", message, f"Run {remedy} Repeat it after each upgrade, or use manage.py make_roles once.")
         return
     if not fetch_value("SELECT has_function_privilege('jobs_make_months(integer)', 'EXECUTE')"):

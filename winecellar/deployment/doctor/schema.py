@@ -6,10 +6,12 @@ from collections.abc import Iterator
 
 from django.apps import apps
 
-from jobs.lib.database import fetch_tuples, fetch_value
-from winecellar.deployment.doctor.database import shorten
+from jobs.lib.database import fetch_tuples
+from winecellar.deployment.database_setup import find_search_path_problem
 from winecellar.deployment.doctor.finding import Finding, fail, ok, warn
+from winecellar.deployment.inventory import take_inventory
 from winecellar.deployment.pending_migrations import compare_migrations
+from winecellar.deployment.wording import shorten
 
 # The triggers that no model declares: their table, and whether they must fire ALWAYS, also during replication.
 TRIGGERS = {
@@ -22,26 +24,23 @@ TRIGGERS = {
 # Columns that no model has. The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
 KEPT_COLUMNS = {"pricing_wine": {"names", "words"}}
 
-# Visible are those of the schemas in the role's search_path, if it may use them.
-TABLES_SCHEMA = """
-SELECT nspname, pg_table_is_visible(c.oid) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-WHERE relname = 'django_migrations' ORDER BY 2 DESC LIMIT 1
-"""
 # information_schema.columns has only the columns that the role may use.
 COLUMNS = """
 SELECT relname, attname FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
 WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND attnum > 0 AND NOT attisdropped AND pg_table_is_visible(c.oid)
 """
+INDEXES = """
+SELECT relname, indisvalid FROM pg_index JOIN pg_class ON oid = indexrelid WHERE indrelid = ANY(%s::oid[]) ORDER BY 1
+"""
+CONSTRAINTS = """
+SELECT conrelid::regclass::text, conname, convalidated FROM pg_constraint WHERE conrelid = ANY(%s::oid[]) ORDER BY 1, 2
+"""
 
 
 def check_migrations() -> Iterator[Finding]:
-    for schema, is_visible in fetch_tuples(TABLES_SCHEMA):
-        if not is_visible:
-            user = fetch_value("SELECT current_user")
-            message = f"The tables are in the schema {schema}, which the database role {user} does not use."
-            remedy = f"GRANT USAGE ON SCHEMA {schema} TO {user}; ALTER ROLE {user} SET search_path = {schema};"
-            yield fail("migrations", message, f"Do not migrate. Run {remedy}")
-            return
+    if problem := find_search_path_problem():
+        yield fail("migrations", problem.message, problem.remedy)
+        return
     found = compare_migrations()
     if found.missing:
         yield fail(
@@ -92,8 +91,10 @@ def check_columns() -> Iterator[Finding]:
 
 
 def check_indexes_and_constraints() -> Iterator[Finding]:
-    existing = {name for (name,) in fetch_tuples("SELECT relname FROM pg_class WHERE relkind IN ('i', 'I')")}
-    existing |= {name for (name,) in fetch_tuples("SELECT conname FROM pg_constraint")}
+    ours = take_inventory().oids
+    indexes = fetch_tuples(INDEXES, [ours])
+    constraints = fetch_tuples(CONSTRAINTS, [ours])
+    existing = {name for name, _ in indexes} | {name for _, name, _ in constraints}
     missing = sorted(
         f"{each.name} on {model._meta.db_table}"
         for model in apps.get_models()
@@ -103,18 +104,14 @@ def check_indexes_and_constraints() -> Iterator[Finding]:
     for name in missing:
         remedy = "Create it with the SQL of manage.py sqlmigrate. Create indexes CONCURRENTLY."
         yield fail("indexes", f"Missing: {name}. Queries become slow, or wrong data is accepted.", remedy)
-    invalid = fetch_tuples(
-        "SELECT c.relname FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid WHERE NOT i.indisvalid ORDER BY 1"
-    )
-    for (name,) in invalid:
+    invalid = [name for name, is_valid in indexes if not is_valid]
+    for name in invalid:
         yield fail(
             "indexes",
             f"The index {name} is invalid, because its creation was interrupted. Queries do not use it.",
             f"Run REINDEX INDEX CONCURRENTLY {name};",
         )
-    unchecked = fetch_tuples(
-        "SELECT conrelid::regclass::text, conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1, 2"
-    )
+    unchecked = [(table, name) for table, name, is_checked in constraints if not is_checked]
     for table, name in unchecked:
         remedy = f"Run ALTER TABLE {table} VALIDATE CONSTRAINT {name};"
         yield warn("indexes", f"The constraint {name} on {table} has not been checked for existing rows.", remedy)

@@ -13,13 +13,26 @@ from jobs.models import JobRun
 from winecellar.deployment import stored_secrets
 from winecellar.deployment.backups.folder import find_backups
 from winecellar.deployment.backups.programs import BackupError
-from winecellar.deployment.backups.restoring import BACKUP_JOB
-from winecellar.deployment.backups.saving import check_access, connect_for_backup
+from winecellar.deployment.backups.restoring import BACKUP_JOB, refuse_harm_to_others
+from winecellar.deployment.backups.saving import check_folder, connect_for_backup, plan_dump
 from winecellar.deployment.disk import alarms
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
+from winecellar.deployment.inventory import take_inventory
+from winecellar.deployment.wording import shorten
 
 SECRETS_TRIED = 1_000  # of each table
 BACKUP_NOW = "Run manage.py backup, and see docs/runbooks/backups.md."
+
+
+def check_backup_folder() -> Iterator[Finding]:
+    if not settings.NIGHTLY_BACKUP:
+        return
+    try:
+        check_folder()
+    except BackupError as error:
+        yield warn("backup-folder", "A scheduler with this user and these settings cannot save backups.", str(error))
+    else:
+        yield ok("backup-folder", f"{settings.BACKUP_FOLDER} can be written")
 
 
 def check_backup() -> Iterator[Finding]:
@@ -46,11 +59,24 @@ def check_backup() -> Iterator[Finding]:
 def _explain_missing_backup() -> Finding:
     message = f"There is no backup in {settings.BACKUP_FOLDER} yet."
     try:
+        check_folder()
         with closing(connect_for_backup()) as backup_connection:
-            check_access(backup_connection)
+            plan_dump(backup_connection)
     except BackupError as error:
         return note("backup", f"{message} A scheduler with these settings could not make one.", str(error))
     return note("backup", message, "The scheduler makes one every night. To make one now, run manage.py backup.")
+
+
+def check_other_tables() -> Iterator[Finding]:
+    inventory = take_inventory()
+    if not inventory.other_table_names:
+        return
+    message = f"Backups leave out the tables that no installed app creates: {shorten(inventory.other_table_names)}."
+    yield note("other-tables", message, "Back them up in another way (docs/hosting/database.md).")
+    try:
+        refuse_harm_to_others(inventory)
+    except BackupError as error:
+        yield warn("other-tables", "Backups cannot be restored to this schema.", str(error))
 
 
 def check_disks() -> Iterator[Finding]:

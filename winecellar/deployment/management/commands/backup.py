@@ -6,6 +6,7 @@ from django.core.management.base import CommandError
 
 from winecellar.deployment.backups.commands import BackupCommand
 from winecellar.deployment.backups.saving import save_backup
+from winecellar.deployment.inventory import take_inventory
 
 
 class Command(BackupCommand):
@@ -24,6 +25,7 @@ class Command(BackupCommand):
             raise CommandError("--keep must be 1 or more.")
         path = save_backup(keep=keep, on_progress=self.show_progress, on_delete=self._show_deletion)
         self.say(f"Saved {path} ({path.stat().st_size / 1_000_000:.1f} MB).")
+        self.show_left_out(take_inventory().other_table_names)
 
     def _show_deletion(self, path: Path, reason: str) -> None:
         self.say(f"Deleted {path} ({reason}).")

@@ -6,7 +6,8 @@ from django.db import ProgrammingError
 
 from jobs.lib.database import tables_are_missing
 from winecellar.deployment.database_roles import Role, role_name
-from winecellar.deployment.grants import make_roles
+from winecellar.deployment.database_setup import find_search_path_problem
+from winecellar.deployment.grants import find_other_site_of, make_roles
 
 
 class Command(BaseCommand):
@@ -14,6 +15,12 @@ class Command(BaseCommand):
 
     def handle(self, **_: Any) -> None:
         prefix = settings.DATABASE_ROLES
+        if problem := find_search_path_problem():
+            raise CommandError(str(problem))
+        if schema := find_other_site_of(prefix):
+            raise CommandError(
+                f"The roles {prefix}_* belong to the site in the schema {schema}. Set DATABASE_ROLES to another prefix."
+            )
         try:
             created = make_roles(prefix)
         except ProgrammingError as error:

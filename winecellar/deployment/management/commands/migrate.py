@@ -9,11 +9,19 @@ from django.core.management.base import CommandError, CommandParser
 from django.core.management.commands import migrate
 from django.db import Error, OperationalError, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
+from django.db.migrations.exceptions import InconsistentMigrationHistory
 
 from jobs.lib.database import sqlstate
+from jobs.lib.database.schemas import SCHEMA_KEY
 from winecellar.deployment.autodetector import SchemaAutodetector
+from winecellar.deployment.database_setup import find_encoding_problem, find_search_path_problem
+from winecellar.deployment.inventory import take_inventory
 from winecellar.deployment.pending_migrations import UNFINISHED_UPGRADE, unfinished_squashes
 
+TRY_LOCK = f"SELECT pg_try_advisory_xact_lock(hashtext('migrate') # {SCHEMA_KEY})"
+OTHER_PROJECT = (
+    "Another Django project has its tables in this schema. Give the site a schema of its own: docs/hosting/database.md."
+)
 TABLE_IN_USE = {"55P03", "40P01"}  # lock_not_available, deadlock_detected
 
 
@@ -28,6 +36,8 @@ class Command(migrate.Command):
 
     def handle(self, *args: Any, **options: Any) -> None:
         connection = connections[options["database"]]
+        if problem := find_encoding_problem() or find_search_path_problem():
+            raise CommandError(str(problem))
         limit = int(settings.MIGRATION_LOCK_LIMIT.total_seconds() * 1000)
         with one_at_a_time(connection), lock_timeout(connection, limit):
             if unfinished := unfinished_squashes(connection):
@@ -36,6 +46,10 @@ class Command(migrate.Command):
                 try:
                     super().handle(*args, **options)
                     return  # noqa: TRY300
+                except InconsistentMigrationHistory:
+                    if take_inventory().has_site:
+                        raise
+                    raise CommandError(OTHER_PROJECT) from None
                 except OperationalError as error:
                     if sqlstate(error) not in TABLE_IN_USE or not tries_left:
                         raise
@@ -51,7 +65,7 @@ def one_at_a_time(connection: BaseDatabaseWrapper) -> Iterator[None]:
     """
     with closing(connection.copy()) as holder, holder.cursor() as cursor:
         cursor.execute("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = 0")
-        while not cursor.execute("SELECT pg_try_advisory_xact_lock(hashtext('migrate'))").fetchone()[0]:
+        while not cursor.execute(TRY_LOCK).fetchone()[0]:
             time.sleep(0.2)
         yield
 

@@ -1,32 +1,28 @@
 import sys
 from argparse import ArgumentParser
-from contextlib import suppress
-from dataclasses import dataclass
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
 from django.conf import settings
 
 from jobs.lib import database
+from jobs.lib.database.schemas import find_schema
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
 from winecellar.deployment import stored_secrets
-from winecellar.deployment.backups import differences, erasures, restoring
+from winecellar.deployment.backups import differences, erasures, restoring, target
 from winecellar.deployment.backups.archive import Archive, open_archive
 from winecellar.deployment.backups.commands import BackupCommand
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.rights import read_rights
-from winecellar.deployment.backups.saving import save_safety_copy
-
-
-@dataclass(frozen=True)
-class SafetyCopy:
-    path: Path
-    is_complete: bool  # False: it lacks the rows of damaged tables
+from winecellar.deployment.backups.safety_copy import SafetyCopy, save_present_state
+from winecellar.deployment.inventory import Inventory, take_inventory
+from winecellar.deployment.wording import shorten
 
 
 class Command(BackupCommand):
-    help = "Replace everything in the database with a backup, after saving the present state. Stop the site first."
+    help = "Replace all of the site's data with a backup, after saving the present state. Stop the site first."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("file", type=Path, nargs="?", help="the backup (default: the newest one in BACKUP_FOLDER)")
@@ -37,21 +33,35 @@ class Command(BackupCommand):
     def handle(
         self, *, file: Path | None, no_input: bool, no_safety_copy: bool, lost_secret_key: bool, **_: Any
     ) -> None:
+        with ExitStack() as stack:
+            try:
+                archive = self.open(file, find_schema())
+                self._check_secret_key(archive, is_lost=lost_secret_key)
+                target.refuse_unfit_database()
+                site = stack.enter_context(target.site_database())
+            except BackupError as error:
+                raise BackupError(f"{error}\nNothing was restored.") from None
+            self._restore(archive, site, no_input=no_input, no_safety_copy=no_safety_copy)
+
+    def _restore(self, archive: Archive, site: target.RestoreTarget, *, no_input: bool, no_safety_copy: bool) -> None:
         safety_copy = None
         try:
-            archive = self.open(file)
-            self._check_secret_key(archive, is_lost=lost_secret_key)
+            inventory = take_inventory(site.schema)
+            restoring.refuse_harm_to_others(inventory)
             rights = read_rights()
-            restoring.refuse_running_site()
+            target.refuse_running_site(site)
+            restoring.refuse_dependent_objects(inventory)
+            if others := inventory.other_table_names:
+                self.say(f"The other tables in the schema {site.schema} stay as they are: {shorten(others)}.")
             if not no_input:
                 _confirm()
             known = erasures.read_erasures()
             replaced = differences.read_replaced_records(archive.saved_at)
-            if restoring.has_tables() and not no_safety_copy:
-                safety_copy = self._save_present_state()
-            restoring.refuse_running_site()  # it may have started meanwhile
+            if inventory.tables and not no_safety_copy:
+                safety_copy = self._save_present_state(inventory)
+            target.refuse_running_site(site)  # it may have started meanwhile
             self.say("Restoring …")
-            restoring.load(archive, rights, self.show_progress)
+            restoring.load(archive, site.schema, rights, self.show_progress)
         except BackupError as error:
             if safety_copy:
                 safety_copy.path.unlink(missing_ok=True)
@@ -60,10 +70,10 @@ class Command(BackupCommand):
         try:
             restoring.prepare_for_use(rights)
         except BackupError as error:
-            if safety_copy is None or not safety_copy.is_complete:
+            if safety_copy is None or safety_copy.flaw:
                 raise BackupError(f"{error}\nThe database has the backup's data, but cannot be used yet.") from None
             self.stderr.write(f"{error}\nGoing back to {safety_copy.path} …")
-            restoring.load(open_archive(safety_copy.path), rights, self.show_progress)
+            restoring.load(open_archive(safety_copy.path), site.schema, rights, self.show_progress)
             restoring.prepare_for_use(rights)
             raise BackupError("Nothing was restored.") from None
         report = differences.settle(replaced, saved_at=archive.saved_at, now=database.now())
@@ -81,23 +91,14 @@ class Command(BackupCommand):
             raise BackupError(f"{problem} If the key is lost, add --lost-secret-key.")
         self.say(f"Warning: {problem}")
 
-    def _save_present_state(self) -> SafetyCopy:
+    def _save_present_state(self, inventory: Inventory) -> SafetyCopy:
         self.say("Saving the present state …")
-        damaged: list[str] = []
         try:
-            try:
-                path = save_safety_copy(without_rows_of=[], on_progress=self.show_progress)
-            except BackupError:
-                if not (damaged := restoring.find_damaged_tables()):
-                    raise
-                path = save_safety_copy(without_rows_of=damaged, on_progress=self.show_progress)
+            safety_copy = save_present_state(inventory, self.show_progress)
         except BackupError as error:
             raise BackupError(f"{error}\nTo restore without saving the present state, add --no-safety-copy.") from None
-        if damaged:
-            self.say(f"Saved {path}, without the rows of these damaged tables: {', '.join(damaged)}.")
-        else:
-            self.say(f"Saved {path}. To undo the restore, restore that file.")
-        return SafetyCopy(path, is_complete=not damaged)
+        self.say(safety_copy.describe())
+        return safety_copy
 
     def _list_erasures(self, archive: Archive, known: erasures.KnownErasures) -> None:
         returned = erasures.find_returned_accounts(known)
@@ -120,6 +121,6 @@ def _confirm() -> None:
         raise BackupError("Add --no-input to restore without confirmation.")
     answer = ""
     with suppress(EOFError):  # Ctrl-D
-        answer = input("This replaces everything in the database. Continue? [y/N] ")
+        answer = input("This replaces all of the site's data. Continue? [y/N] ")
     if answer.strip().lower() not in {"y", "yes"}:
         raise BackupError("You did not confirm.")
