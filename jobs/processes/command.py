@@ -8,6 +8,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.management import call_command
 from django.core.management.base import BaseCommand, CommandError
 
+from jobs.lib import tracing
 from jobs.lib.database import require_postgres
 from jobs.lib.database.process_connections import as_queue_process
 from jobs.processes.supervisor import Heartbeat
@@ -33,6 +34,7 @@ class ProcessCommand(QueueCommand):
     def execute(self, *args: Any, **options: Any) -> Any:
         if os.getpid() == 1:  # a container's first process would ignore the signal until it sets its own handler
             signal.signal(signal.SIGTERM, lambda number, _: os._exit(128 + number))
+        tracing.notice_provider()
         with as_queue_process():
             return super().execute(*args, **options)
 

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import atexit
 import logging
-import sys
 import weakref
 from typing import Any
 
-from opentelemetry import trace
+from jobs.processes import exporters
 
 
 def forget_inherited() -> None:
@@ -22,15 +21,4 @@ def forget_inherited() -> None:
         finalizer.atexit = False
     finalize._registered_with_atexit = False  # the next finalizer registers the handler that calls them
     atexit.register(logging.shutdown)
-    atexit.register(_send_spans)
-    atexit.register(_send_error_reports)
-
-
-def _send_spans() -> None:
-    if shut_down := getattr(trace.get_tracer_provider(), "shutdown", None):  # only an SDK has it
-        shut_down()
-
-
-def _send_error_reports() -> None:
-    if sentry := sys.modules.get("sentry_sdk"):
-        sentry.flush()
+    atexit.register(exporters.send_the_rest)

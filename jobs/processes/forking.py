@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection
 from typing import Any, NoReturn
 
 from jobs.lib.garbage_collection import freeze_loaded_objects
-from jobs.processes import exit_handlers, own_files
+from jobs.processes import exit_handlers, exporters, own_files
 
 
 class _Prepared:
@@ -27,6 +27,7 @@ def fork(run: Callable[[], NoReturn], files: Collection[int]) -> int:
     try:
         own_files.close_all(keep=files)
         exit_handlers.forget_inherited()
+        exporters.detach_from_parent()
         for generator in _Prepared.generators:
             _seed(generator)
         run()

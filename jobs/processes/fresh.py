@@ -9,26 +9,32 @@ import io
 import os
 import pickle
 import sys
-import tempfile
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from typing import Any, NoReturn
 
 
 def spawn(name: str, run: Callable[[], NoReturn], files: Collection[int]) -> int:
     """Calls `run` in a new Python that has these file descriptors. Returns its process id. `name` is for `ps`."""
-    with tempfile.TemporaryFile() as instructions:
-        pickle.dump((sys.path, sys.argv), instructions)
-        pickle.dump(run, instructions)
-        instructions.seek(0)
-        passed = [instructions.fileno(), *files]
-        command = [sys.executable, "-P", __file__, name, str(instructions.fileno())]
-        for file in passed:
-            os.set_inheritable(file, True)
+    instructions = pickle.dumps((sys.path, sys.argv)) + pickle.dumps(run)
+    reader, writer = os.pipe()  # not a file, since the file system may be read-only
+    with suppress(BrokenPipeError), os.fdopen(writer, "wb") as pipe:  # if it dies at once, its exit code says so
         try:
-            return os.posix_spawn(sys.executable, command, os.environ)
+            pid = _start_python([name, str(reader)], [reader, *files])
         finally:
-            for file in passed:
-                os.set_inheritable(file, False)
+            os.close(reader)
+        pipe.write(instructions)
+    return pid
+
+
+def _start_python(arguments: list[str], files: list[int]) -> int:
+    for file in files:
+        os.set_inheritable(file, True)
+    try:
+        return os.posix_spawn(sys.executable, [sys.executable, "-P", __file__, *arguments], os.environ)
+    finally:
+        for file in files:
+            os.set_inheritable(file, False)
 
 
 def pack(value: object) -> bytes:

@@ -17,7 +17,7 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
 
-from jobs.processes import fresh, own_files
+from jobs.processes import fresh, own_files, start_method
 from jobs.processes.subprocesses import STOP_SIGNALS, Subprocess, Work, run_packed
 
 NUMBER = struct.Struct("i")  # what the launcher reports of a process: first its id or 0, then its exit code
@@ -104,11 +104,12 @@ class GroupLeader:
 
 
 def _serve(requests: int) -> int:
+    start_method.may_fork()  # decides now: later, an exporter may be waiting for its collector
     return _LauncherLoop(own_files.open_socket(requests)).run()
 
 
 class _LauncherLoop:
-    """The launcher's process. It has one thread and no connection, and runs none of the work itself."""
+    """The launcher's process. Only exporters have threads or connections in it, and it runs none of the work."""
 
     def __init__(self, requests: socket.socket) -> None:
         self._requests = requests

@@ -1,7 +1,8 @@
 """Decides whether this process may be forked, or whether its subprocesses have to start fresh.
 
 A fork has no copies of its parent's threads, and shares its open files. So we fork only on Linux, and only if the
-project holds neither. On macOS, system libraries crash in a fork, for example when they look up a host or a proxy.
+project holds neither, apart from those of its exporters. On macOS, system libraries crash in a fork, for example when
+they look up a host or a proxy.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import socket
 import stat
 import sys
 import threading
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -18,7 +20,7 @@ import structlog
 from django.conf import settings
 from django.core.management import CommandError
 
-from jobs.processes import own_files
+from jobs.processes import exporters, own_files
 
 with suppress(ImportError):  # Windows lacks it, and loads this module without ever starting a process
     import fcntl
@@ -27,8 +29,8 @@ log = structlog.get_logger(__name__)
 
 VARIABLE = "JOBS_START_METHOD"  # of the environment: "fork" or "fresh" replaces our decision
 OPEN_FILES = Path("/proc/self/fd")
-# Threads that their library starts again after a fork.
-RESTARTED_THREADS = {"OtelBatchSpanRecordProcessor"}
+EXPORT_SECONDS = 2.0  # how long we wait for an exporter to finish its request
+POLL_SECONDS = 0.02
 
 
 class _Decision:
@@ -65,7 +67,7 @@ def _has_to_start_fresh() -> bool:
         return chosen == "fresh"
     if not system_can_fork():
         reason, say = "forking is not safe on this system", log.info
-    elif held := [*_find_threads(), *_find_files()]:
+    elif held := _find_obstacles():
         reason, say = f"a fork cannot use what the project has opened at its start: {', '.join(held)}", log.warning
     else:
         return False
@@ -76,17 +78,29 @@ def _has_to_start_fresh() -> bool:
     return True
 
 
+def _find_obstacles() -> list[str]:
+    if threads := _find_threads():
+        return threads + _find_files()
+    # During a request, an exporter's socket looks like any other.
+    deadline = time.monotonic() + EXPORT_SECONDS
+    while (files := _find_files()) and exporters.threads() and time.monotonic() < deadline:
+        time.sleep(POLL_SECONDS)
+    return files
+
+
 def _find_threads() -> list[str]:
-    others = [thread for thread in threading.enumerate() if thread is not threading.current_thread()]
-    return [f"the thread {thread.name}" for thread in others if thread.name not in RESTARTED_THREADS]
+    running = threading.enumerate()
+    harmless = {threading.current_thread(), *exporters.threads()}
+    return [f"the thread {thread.name}" for thread in running if thread not in harmless]
 
 
 def _find_files() -> list[str]:
     found = []
+    harmless = {0, 1, 2, *exporters.sockets()}
     for entry in list(OPEN_FILES.iterdir()):
         file = int(entry.name)
         with suppress(OSError):  # it was that of the listing
-            if file > 2 and not own_files.has(file) and (description := _describe_if_harmful(file)):
+            if file not in harmless and not own_files.has(file) and (description := _describe_if_harmful(file)):
                 found.append(description)
     return found
 

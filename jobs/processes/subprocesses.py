@@ -2,6 +2,7 @@
 
     start_method   decides between the two ways
     forking        copies this process, which takes milliseconds
+    exporters      gives the copy its own connections to Sentry and OpenTelemetry
     fresh          starts a new Python, which has to load the project
 
 Guarantee: either way, a process shares no socket, exit handler or random state with the one that started it.
@@ -27,6 +28,7 @@ from django.apps import apps
 from django.core.management import CommandError
 from django.db import connections
 
+from jobs.lib import tracing
 from jobs.lib.database.process_connections import as_queue_process
 from jobs.processes import forking, fresh, own_files, start_method
 
@@ -146,6 +148,7 @@ def _work_in_fresh_process(packed_work: bytes, set_ups: list[bytes], needs_proje
     if not needs_project:
         return run_packed(packed_work, *files)
     django.setup()
+    tracing.notice_provider()
     for set_up in set_ups:
         pickle.loads(set_up)()  # noqa: S301  (from the process that started us)
     with as_queue_process():

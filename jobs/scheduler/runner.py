@@ -16,7 +16,7 @@ from django.db import connection, transaction
 
 from jobs.conf import settings
 from jobs.errors import LockLostError, StoppedError, TimeLimitError
-from jobs.lib import database, healthchecks_ping, tracing
+from jobs.lib import database, healthchecks_ping, sentry, tracing
 from jobs.lib.database import connection_is_lost
 from jobs.lib.database.waiting import ConnectionWait
 from jobs.processes import sigterm
@@ -105,7 +105,9 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
         return RunResult.STOPPED if is_ours else RunResult.LOST
     kind = FailureKind.TRANSIENT if isinstance(error, StoppedError | TimeLimitError) else classify(error)
     if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH}:
-        log.error(kind.value, job=run.job, exc_info=error)
+        sentry.report(error, run.job, {"attempt": run.attempt})
+        with sentry.ignoring_loggers(__name__):
+            log.error(kind.value, job=run.job, exc_info=error)
     error_class, reason = type(error).__name__, reason_of(error)
     if last or kind is FailureKind.PERMANENT or not _should_retry(job, run.claimed):
         is_ours = store.finish(run.claimed, SlotOutcome.FAILED, error_class=error_class, reason=reason)

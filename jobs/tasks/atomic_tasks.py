@@ -49,7 +49,7 @@ def apply(messages: Sequence[Message]) -> None:
         context = blank.copy()
         try:
             result = build_result(attempts.load_call(message), started.row)
-            done.append((context, context.run(_run, result, message.own_time_limit)))
+            done.append((context, context.run(_run_in_spans, message, result)))
         except BaseException as error:
             if len(messages) == 1:  # otherwise the batch is repeated in halves
                 context.run(attempts.log_failure, message, error)
@@ -61,6 +61,11 @@ def apply(messages: Sequence[Message]) -> None:
             return  # the consumer reports what broke the transaction
     store.succeed([succeeded.success for _, succeeded in done])
     transaction.on_commit(partial(_announce_all, done))
+
+
+def _run_in_spans(message: Message, result: TaskResult[Any]) -> Succeeded:
+    with tracing.process_in_batch(message), attempts.sentry_span(message):
+        return _run(result, message.own_time_limit)
 
 
 def _run(result: TaskResult[Any], limit: timedelta | None) -> Succeeded:

@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import json
+from contextlib import AbstractContextManager, nullcontext
 from datetime import timedelta
+from functools import partial
 from inspect import iscoroutinefunction
 from typing import Any, NamedTuple
 
-from asgiref.sync import async_to_sync
 from django.dispatch import Signal
 from django.utils import timezone
 from django.utils.module_loading import import_string
 
 from jobs.conf import settings
+from jobs.lib import sentry
 from jobs.lib.database.waiting import running_time
-from jobs.messages import Message
+from jobs.messages import Message, task_name
+from jobs.tasks import event_loop
 from jobs.tasks.api import TaskContext, TaskResult, normalize_json, task_backends, task_finished
 from jobs.tasks.handlers import ReturnValueError, UnknownTaskError
 from jobs.tasks.messages import TaskCall, read_call
@@ -23,9 +26,11 @@ from jobs.tasks.results import mark_successful
 from jobs.tasks.store import TaskSuccess
 from jobs.worker.children.child import ask_for_more_time
 from jobs.worker.children.slot import past_time_limit
-from jobs.worker.failures import log_if_unexpected
+from jobs.worker.failures import report_error
 
 CLEAN_UP_SECONDS = 5.0  # for an async task that is cancelled at its time limit
+REPORT_SECONDS = 2.0  # for Sentry to take an error
+DJANGO_LOGGERS = ("django.tasks", "django_tasks")  # they log the last error of a task once more
 
 
 class Succeeded(NamedTuple):
@@ -50,11 +55,13 @@ def run(result: TaskResult[Any], time_limit: timedelta | None = None) -> Succeed
     """Calls a task. An async one is cancelled at `time_limit`."""
     task = result.task
     args = [TaskContext(task_result=result), *result.args] if task.takes_context else result.args
-    if time_limit and iscoroutinefunction(task.func):
-        ask_for_more_time(CLEAN_UP_SECONDS)
-        returned = async_to_sync(_await_within)(time_limit, result, args)
-    else:
+    if not iscoroutinefunction(task.func):
         returned = task.call(*args, **result.kwargs)
+    elif time_limit:
+        ask_for_more_time(CLEAN_UP_SECONDS)
+        returned = event_loop.run(partial(_await_within, time_limit, result, args))
+    else:
+        returned = event_loop.run(partial(task.acall, *args, **result.kwargs))
     try:
         value = normalize_json(returned)
         return Succeeded(result, value, TaskSuccess(result.id, timezone.now().isoformat(), json.dumps(value)))
@@ -87,16 +94,29 @@ async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: li
         timer.cancel()
 
 
+def sentry_span(message: Message) -> AbstractContextManager[object]:
+    """Wraps an attempt. Without Sentry, it does not even parse the message."""
+    return sentry.task_span(task_name(message.type, message.body)) if sentry.client() else nullcontext()
+
+
+def wait_for_sentry() -> None:
+    """Lets a child send its reports before the next task, which may crash it."""
+    if client := sentry.client():
+        ask_for_more_time(REPORT_SECONDS)
+        client.flush(REPORT_SECONDS)
+
+
 def log_failure(message: Message, error: BaseException) -> None:
-    """Logs an unexpected error with its task. In the task's context, error trackers add what the task has told them."""
-    log_if_unexpected("task.failed", message, error)
+    """Reports an error with its task. In the task's context, error trackers add what the task has told them."""
+    report_error("task.failed", message, error)
 
 
 def announce_failure(result: TaskResult[Any], error: BaseException) -> None:
     try:
         raise error  # noqa: TRY301  (receivers read it from sys.exc_info())
     except BaseException:
-        send(task_finished, result)
+        with sentry.ignoring_loggers(*DJANGO_LOGGERS):
+            send(task_finished, result)
 
 
 def send(signal: Signal, result: TaskResult[Any]) -> None:

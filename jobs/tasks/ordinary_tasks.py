@@ -55,13 +55,15 @@ def was_in_a_crash(started: StartedTask) -> bool:
 
 def perform(started: StartedTask, *, time_limit: timedelta) -> Performed:
     """Runs in a child."""
-    try:
-        result = build_result(attempts.load_call(started.message), started.row)
-        attempts.send(task_started, result)
-        succeeded = attempts.run(result, started.message.own_time_limit or time_limit)
-    except BaseException as error:
-        attempts.log_failure(started.message, error)
-        raise
+    with attempts.sentry_span(started.message):
+        try:
+            result = build_result(attempts.load_call(started.message), started.row)
+            attempts.send(task_started, result)
+            succeeded = attempts.run(result, started.message.own_time_limit or time_limit)
+        except BaseException as error:
+            attempts.log_failure(started.message, error)
+            attempts.wait_for_sentry()
+            raise
     # Waiting for the commit would cost a quick task most of its speed, and nobody could tell the difference.
     is_unobserved = not backport.is_received_by_the_project(task_finished)
     if is_unobserved:

@@ -28,7 +28,7 @@ from jobs.errors import (
 )
 from jobs.hooks import origin_of
 from jobs.incidents.running_time import read_downtimes_of_subscription
-from jobs.lib import database, tracing
+from jobs.lib import database, sentry, tracing
 from jobs.lib.masking import mask_plain_text
 from jobs.messages import Message, NewMessage, is_task, task_name
 from jobs.metrics.counters import worker_counters
@@ -47,6 +47,7 @@ log = structlog.get_logger(__name__)
 LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
 POSTPONED_SECONDS = 0.1
 MAX_MASKED = 4_000  # characters; more than is stored
+Uncharged = AwayError | ThrottledError | OlderCodeError | NoConnectionError  # for settings.OUTAGE_RETRY_PERIOD
 
 
 class WorkerCrashError(Exception):
@@ -74,7 +75,7 @@ def _wait_uncharged(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, until_probe: float
 ) -> Retry | None:
     """Returns how a message waits if the other side has failed, not the message, unless we have tried long enough."""
-    if not isinstance(error, AwayError | ThrottledError | OlderCodeError | NoConnectionError):
+    if not isinstance(error, Uncharged):
         return None
     now, patience = database.now(), settings.OUTAGE_RETRY_PERIOD
     age = now - message.published_at
@@ -121,7 +122,7 @@ def settle_failure(
         _take_attempt_back(held, route, message, error, delay=uncharged_retry.delay)
         return False
     decision = uncharged_retry or decide(route, message, error, tries=message.receive_count)
-    log_if_unexpected(classify(error).value, message, error, subscription=route.name)
+    report_error(classify(error).value, message, error, subscription=route.name)
     if isinstance(decision, Retry):
         _retry(held, route, message, error, decision)
         return False
@@ -164,15 +165,26 @@ def _take_attempt_back(
     handler_failed.send(None, error=error, event_id=message.event_id)
 
 
-def log_if_unexpected(event: str, message: Message, error: BaseException, **fields: str) -> None:
-    """Logs an error that no handler has classified, with its traceback, unless that was done for this receive."""
-    if classify(error) in {FailureKind.PERMANENT, FailureKind.TRANSIENT} or isinstance(error, WorkerCrashError):
+def report_error(event: str, message: Message, error: BaseException, **fields: str) -> None:
+    """Logs an error that no handler has classified, with its traceback, unless that was done for this receive.
+
+    Sentry gets these errors, and also each other one that costs a task an attempt.
+    """
+    if isinstance(error, WorkerCrashError) or vars(error).get(LOGGED_FOR) == (message.id, message.receive_count):
         return
     if sigterm.has_caused(error):
         return
-    if vars(error).get(LOGGED_FOR) != (message.id, message.receive_count):
-        note_logged(message, error)
-        log.error(event, **fields, **_log_fields(message, error), exc_info=error)
+    note_logged(message, error)
+    is_unexpected = classify(error) not in {FailureKind.PERMANENT, FailureKind.TRANSIENT}
+    if is_unexpected or (is_task(message.type) and not isinstance(error, Uncharged | PostponedError)):
+        _tell_sentry(message, error, fields.get("subscription", ""))
+    if is_unexpected:
+        with sentry.ignoring_loggers(__name__):
+            log.error(event, **fields, **_log_fields(message, error), exc_info=error)
+
+
+def _tell_sentry(message: Message, error: BaseException, subscription: str) -> None:
+    sentry.report(error, task_field(message).get("task", subscription), _log_fields(message, error))
 
 
 def note_logged(message: Message, error: BaseException) -> None:
@@ -254,6 +266,8 @@ def dead_letter(
             raise LeaseLostError("lease lost before the message could be dead-lettered")
     worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=True)
     handler_failed.send(None, error=error, event_id=message.event_id)
+    if is_task(message.type) and isinstance(error, Uncharged | WorkerCrashError):  # no attempt has reported these
+        _tell_sentry(message, error, consumer)
     log.warning(
         "delivery.dead_lettered",
         subscription=consumer,

@@ -6,24 +6,53 @@ forked process would share its open sessions with the parent, but lack the threa
 
 import os
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
+from functools import cache
 from typing import Any
 
+from django.core.cache import caches
 from django.db import connections
 from psycopg.pq import Conninfo
 
 from jobs.lib.connection_timeouts import CONNECTION_TIMEOUTS
 from jobs.lib.database.waiting import retrying_refused_connections
 
+_inherited: list[object] = []  # never freed, since some drivers would then end the parent's session
+
 
 @contextmanager
 def as_queue_process() -> Iterator[None]:
     """Applies to every thread and fork. A database in which a test has a transaction open stays as it is."""
+    _keep_connections_from_forks()
     with retrying_refused_connections(), ExitStack() as changes:
         for database in connections.all():
             if not database.in_atomic_block:
                 changes.enter_context(_with_our_options(database))
         yield
+
+
+@cache
+def _keep_connections_from_forks() -> None:
+    """Lets each fork of this process open its own connections to databases and caches, as in a `multiprocessing.Pool`.
+
+    Two processes that share a connection get each other's answers.
+    """
+    if hasattr(os, "register_at_fork"):  # not on Windows
+        os.register_at_fork(after_in_child=_forget_connections)
+
+
+def _forget_connections() -> None:
+    database: Any
+    for database in connections.all(initialized_only=True):
+        is_in_memory = database.vendor == "sqlite" and database.is_in_memory_db()
+        if database.connection is not None and not is_in_memory:
+            _inherited.append(database.connection)
+            database.connection = None
+            del connections[database.alias]  # with the state of the parent's transaction
+    _inherited.extend(caches.all(initialized_only=True))
+    for alias in caches:
+        with suppress(AttributeError):  # it was not used
+            del caches[alias]
 
 
 @contextmanager

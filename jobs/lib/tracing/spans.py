@@ -17,12 +17,13 @@ from jobs.conf import settings
 from jobs.lib.contexts import new_context
 from jobs.lib.tracing.context import TRACE_CONTEXT, TRACESTATE, parse_context, trace_id
 from jobs.lib.tracing.sdk import make_provider
-from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage
+from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage, is_task, task_name
 
 ROOT = Context()  # the context of a span without a parent
 SYSTEM = "jobs"  # the name of our messaging system in the semantic conventions
 MAX_LINKS = 128  # of one span, which is the SDK's default limit
 ID, COUNT = "messaging.message.id", "messaging.batch.message_count"
+TASK = "task.name"
 
 _propagator = TraceContextTextMapPropagator()
 _tracer: trace.Tracer | None = None  # None without an SDK: no spans are made
@@ -40,6 +41,12 @@ def set_up() -> None:
         provider = make_provider(settings.TRACES_EXPORTER)
         trace.set_tracer_provider(provider)
     use(provider)
+
+
+def notice_provider() -> None:
+    """Uses a provider that the project has set after `set_up`, as in the `ready()` of a later app."""
+    if _tracer is None:
+        use(trace.get_tracer_provider())
 
 
 def use(provider: trace.TracerProvider | None) -> None:
@@ -81,10 +88,13 @@ def _send(tracer: trace.Tracer, messages: Sequence[NewMessage]) -> Iterator[Mapp
     # A message that already has a trace context keeps it. The span that sends it links to it.
     with_context = [(message.event_id, message.attributes) for message in messages if TRACEPARENT in message.attributes]
     destination = _destination(message.type for message in messages)
+    attributes = _span_attributes("send", "send", destination, [message.event_id for message in messages])
+    if task := _task_of(messages):
+        attributes[TASK] = task
     with tracer.start_as_current_span(
-        f"send {destination}" if destination else "send",
+        f"send {task or destination}".strip(),
         kind=SpanKind.PRODUCER,
-        attributes=_span_attributes("send", "send", destination, [message.event_id for message in messages]),
+        attributes=attributes,
         links=_links(with_context),
         record_exception=False,
     ) as span:
@@ -95,6 +105,14 @@ def _destination(types: Iterable[str]) -> str:
     """Returns the type if all messages have the same one, else ""."""
     all_types = set(types)
     return all_types.pop() if len(all_types) == 1 else ""
+
+
+def _task_of(messages: Sequence[Message | NewMessage]) -> str:
+    """Returns the task's name if all messages call the same one, else ""."""
+    if not all(is_task(message.type) for message in messages):  # before any body is parsed
+        return ""
+    names = {task_name(message.type, message.body) for message in messages}
+    return names.pop() if len(names) == 1 else ""
 
 
 def _span_attributes(operation: str, kind: str, destination: str, event_ids: Sequence[str]) -> dict[str, Any]:
@@ -139,6 +157,14 @@ def process(subscription: str, messages: Sequence[Message]) -> AbstractContextMa
     return NO_SPAN if _tracer is None else _consume(_tracer, "process", subscription, messages)
 
 
+def process_in_batch(message: Message) -> AbstractContextManager[None]:
+    """Wraps the call of an atomic task in a span, below that of its batch."""
+    if _tracer is None:
+        return NO_SPAN
+    task = _task_of([message])
+    return _span(_tracer, f"process {task}", SpanKind.INTERNAL, None, {TASK: task, ID: message.event_id})
+
+
 def settle(subscription: str, messages: Sequence[Message]) -> AbstractContextManager[None]:
     """Wraps recording the results of effects outside our Postgres in a span."""
     return NO_SPAN if _tracer is None else _consume(_tracer, "settle", subscription, messages)
@@ -159,23 +185,27 @@ def wrap_perform(subscription: str, message: Message, perform: Callable[[Any], A
         return perform
 
     def traced(task: Any) -> Any:
-        with _consume(tracer, "process", subscription, [message]):
+        with _consume(tracer, "process", subscription, [message], _task_of([message])):
             return perform(task)
 
     return traced
 
 
 @contextmanager
-def _consume(tracer: trace.Tracer, operation: str, subscription: str, messages: Sequence[Message]) -> Iterator[None]:
+def _consume(
+    tracer: trace.Tracer, operation: str, subscription: str, messages: Sequence[Message], task: str = ""
+) -> Iterator[None]:
     attributes = _span_attributes(
         operation,
         operation,
         _destination(message.type for message in messages),
         [message.event_id for message in messages],
     )
+    if task:
+        attributes[TASK] = task
     with (
         tracer.start_as_current_span(
-            f"{operation} {subscription}",
+            f"{operation} {task or subscription}",
             context=ROOT,
             kind=SpanKind.CONSUMER,
             attributes={**attributes, "messaging.destination.subscription.name": subscription},

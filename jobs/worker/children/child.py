@@ -26,7 +26,7 @@ from jobs.lib import contexts, tracing
 from jobs.lib.database import close_connection, leftovers
 from jobs.lib.database.waiting import ConnectionWait
 from jobs.messages import Message
-from jobs.processes import sigterm
+from jobs.processes import exporters, sigterm
 from jobs.processes.launcher import kill_others_of_our_group
 from jobs.processes.own_files import open_socket
 from jobs.subscriptions import load_routes
@@ -84,6 +84,7 @@ def run_child(limits: ChildLimits, session_tag: str, door_file: int, stacks_file
     faulthandler.register(signal.Signals[TIME_LIMIT_SIGNAL], stacks_file, chain=True)
     _leave_stopping_to_the_worker()
     _keep_connections()
+    os.register_at_fork(after_in_child=exporters.detach_from_parent)  # for the forks of tasks
     leftovers.tag_sessions(session_tag)
     load_routes()  # a fresh child imports all handlers here, before any limit counts
     wear, door = _Wear(limits), open_socket(door_file)

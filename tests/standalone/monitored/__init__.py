@@ -1,0 +1,1 @@
+"""An app that tests/standalone/test_monitoring.py copies into a new project."""
