@@ -146,9 +146,10 @@ def test_the_manuals_settings_give_one_email_for_thirty_equal_failures(project: 
     assert "Subject:" not in run_tasks(project, ["fail"] * 30)
     assert count_rows("SELECT FROM jobs_deadletter") == 30
     with project.running("run_watchman") as monitor:
-        monitor.wait_for("Subject:")
+        monitor.wait_for("Subject: Dead letters")
         monitor.process.terminate()
         monitor.process.wait(120)
-        (email,) = monitor.log.read_text().split("Subject:")[1:]
+        emails = monitor.log.read_text().split("Subject:")[1:]
+    (email,) = [email for email in emails if "KeyError" in email]  # in time, it also misses the scheduler
     assert "Dead letters from tasks-default" in email
     assert re.search(r"\b30 (dead letters|messages|tasks)", email), email

@@ -50,7 +50,7 @@ def give_up():
 
 @task
 def stay_throttled():
-    raise ThrottledError
+    raise ThrottledError("slow down", retry_after=0.01)
 
 
 @task
