@@ -107,7 +107,9 @@ def test_sentry_gets_each_failed_attempt_once_under_the_tasks_name(
     assert_forked_without_sharing(log, telemetry)
 
 
-@pytest.mark.parametrize("place", ["IN_MANAGE", "IN_READY", pytest.param("IN_SETTINGS", marks=pytest.mark.soak)])
+@pytest.mark.parametrize(
+    "place", ["IN_MANAGE", *(pytest.param(place, marks=pytest.mark.soak) for place in ("IN_READY", "IN_SETTINGS"))]
+)
 def test_opentelemetry_gets_the_spans_metrics_and_logs_of_forked_tasks(
     project: Project, tmp_path: Path, place: str
 ) -> None:
