@@ -201,6 +201,7 @@ def test_a_place_that_is_none_is_the_beginning(as_alice: Client, after: str) -> 
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("stopped_clock")
 def test_the_list_narrows_and_sorts_by_its_address(as_alice: Client) -> None:
     soon = timezone.now() + timedelta(hours=1)
     alert("101", state="pending")
