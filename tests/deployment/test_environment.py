@@ -26,6 +26,7 @@ WRONG = {
     "ALARM_WEBHOOK_SECRET": ("hook-password", "whsec_"),
     "ALARM_WEBHOOK_URL": ("hooks.example/winecellar", "https://"),
     "ALERT_COOLDOWN_MINUTES": ("six hours", "whole number"),
+    "ALERT_SERVERS": ("http://nas.local/wine", "without a path"),
     "PLAIN_HTTP": ("true", "begins with http://"),
     "ALLOWED_HOSTS": ("https://cellar.example/", "without https://"),
     "BACKUP_DATABASE_URL": ("db.example:5432", "postgres://"),

@@ -2,11 +2,11 @@
 
 import socket
 import ssl
-from contextlib import ExitStack
+import threading
+from contextlib import ExitStack, suppress
+from socketserver import TCPServer
 
 import pytest
-from aiosmtpd.controller import Controller
-from aiosmtpd.handlers import Sink
 
 from jobs.email.transport import send_email
 from jobs.errors import AwayError
@@ -18,7 +18,21 @@ from winecellar.config import smtp_tls
 from winecellar.deployment.doctor.services import check_email
 
 pytestmark = pytest.mark.slow
-FROM_THE_START, STARTTLS = "ssl_context", "tls_context"  # aiosmtpd's names
+FROM_THE_START, STARTTLS = "from the start", "STARTTLS"
+
+
+def answer(connection, context, kind):
+    """Greets a client, and encrypts the connection as a mail server of this kind does."""
+    with suppress(OSError), ExitStack() as sockets:
+        if kind == FROM_THE_START:
+            connection = sockets.enter_context(context.wrap_socket(connection, server_side=True))
+        connection.sendall(b"220 localhost\r\n")
+        while command := connection.recv(4096):
+            if command.startswith(b"STARTTLS"):
+                connection.sendall(b"220 Ready\r\n")
+                connection = sockets.enter_context(context.wrap_socket(connection, server_side=True))
+            else:
+                connection.sendall(b"250-localhost\r\n250 STARTTLS\r\n")
 
 
 @pytest.fixture
@@ -32,11 +46,10 @@ def connect(tmp_path, settings, monkeypatch):
     monkeypatch.setattr(smtp_tls, "ANSWER_SECONDS", WAIT_TIMEOUT)
 
     def start(beginning, kind):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
-        server = Controller(Sink(), hostname="127.0.0.1", port=port, ready_timeout=WAIT_TIMEOUT, **{kind: context})
-        server.start()
-        servers.callback(server.stop)
+        server = servers.enter_context(TCPServer(("127.0.0.1", 0), lambda client, *_: answer(client, context, kind)))
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        servers.callback(server.shutdown)
+        port = server.server_address[1]
         settings.EMAIL_URL = f"{beginning}localhost:{port}"
         use_email_url(settings, settings.EMAIL_URL)
         return port
