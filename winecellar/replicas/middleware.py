@@ -25,7 +25,7 @@ from winecellar.web.middleware import GetResponse
 
 log = structlog.get_logger(__name__)
 COOKIE, SALT = "winecellar-written", "winecellar.replicas"
-FORMER_COOKIE = "written"  # Remove after 0.5.0: 0.4.0 sets this cookie.
+FORMER_COOKIE = "written"  # Remove after 0.5.0: 0.4.0 reads and sets this cookie.
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS", "TRACE")
 # No replica ever has this position, so the visitor reads from the primary until the cookie expires.
 UNREACHABLE_POSITION = 2**64
@@ -100,12 +100,13 @@ def _set_cookie(response: HttpResponse) -> None:
         position = primary_position()
     except AnyDatabaseError:
         position = UNREACHABLE_POSITION
-    response.set_signed_cookie(
-        COOKIE,
-        str(position),
-        salt=SALT,
-        max_age=settings.REPLICA_MAX_LAG + COOKIE_MARGIN,
-        httponly=True,
-        samesite="Lax",
-        secure=settings.SESSION_COOKIE_SECURE,
-    )
+    for name in (COOKIE, FORMER_COOKIE):
+        response.set_signed_cookie(
+            name,
+            str(position),
+            salt=SALT,
+            max_age=settings.REPLICA_MAX_LAG + COOKIE_MARGIN,
+            httponly=True,
+            samesite="Lax",
+            secure=settings.SESSION_COOKIE_SECURE,
+        )
