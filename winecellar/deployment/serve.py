@@ -13,7 +13,7 @@ from importlib import import_module
 
 import structlog
 from django.conf import settings
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 from django.db import connection
 
 from jobs.management.commands import run_scheduler, run_watchman, run_worker
@@ -81,7 +81,11 @@ def _keep_postgres_running(heartbeat: Heartbeat) -> int:
 def _migrate(heartbeat: Heartbeat) -> int:
     heartbeat.beat_in_background()
     retry_until_database_answers(connection.ensure_connection, heartbeat)
-    call_command("migrate", verbosity=0, interactive=False)
+    try:
+        call_command("migrate", verbosity=0, interactive=False)
+    except CommandError as error:
+        log.error("migrate.refused", reason=str(error))  # noqa: TRY400  # a traceback would bury the remedy
+        return 1
     if not os.environ.get("DATABASE_URL"):
         make_roles(settings.DATABASE_ROLES)
     return 0

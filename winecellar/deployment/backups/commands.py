@@ -9,6 +9,7 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
+from jobs.lib.database.schemas import unquote
 from jobs.lib.time_format import utc
 from winecellar.deployment.backups.archive import Archive, open_archive
 from winecellar.deployment.backups.folder import find_backups
@@ -47,6 +48,8 @@ class BackupCommand(BaseCommand):
             path = settings.BACKUP_FOLDER / path
         archive = open_archive(path, schema)
         self.say(f"{archive.path} has the data of {utc(archive.saved_at)}.")
+        if schema and archive.schema != unquote(schema):
+            self.say(f"It is from the schema {archive.schema}, and this site uses {unquote(schema)}.")
         self.show_left_out(archive.contents.other_table_names)
         return archive
 

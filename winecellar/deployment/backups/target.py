@@ -5,12 +5,12 @@ from __future__ import annotations
 import time
 import zlib
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from typing import Any
 
 from django.conf import settings
-from django.db import connection
+from django.db import Error, connection
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.backends.signals import connection_created
 from psycopg import sql
@@ -38,6 +38,10 @@ GROUP BY 1 ORDER BY 1
 """
 PUBLIC_IS_DROPPED = r"""
 SELECT current_schema() IS NULL AND to_regnamespace('public') IS NULL AND current_setting('search_path') ~ '\mpublic$'
+"""
+CREATE_EXTENSIONS = """
+SELECT format('CREATE SCHEMA IF NOT EXISTS %1$s; CREATE EXTENSION %I SCHEMA %1$s', extnamespace::regnamespace, extname)
+FROM pg_extension WHERE extname <> 'plpgsql' ORDER BY oid
 """
 # The locale of another encoding may not go with UTF8.
 LOCALE = """
@@ -114,7 +118,11 @@ def temporary_database(schema: str) -> Iterator[None]:
     execute(f"CREATE DATABASE {identifier} TEMPLATE template0 ENCODING UTF8 {fetch_value(LOCALE)}")
     try:
         execute(f"REVOKE ALL ON DATABASE {identifier} FROM PUBLIC")
+        extensions = fetch_tuples(CREATE_EXTENSIONS)  # an operator's own index may need one
         with _connected_with({"NAME": name}):
+            for (statements,) in extensions:
+                with suppress(Error):  # some need a superuser; the restore names those that it misses
+                    execute(statements)
             yield
     finally:
         execute(f"DROP DATABASE {identifier}")
