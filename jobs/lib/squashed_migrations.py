@@ -29,7 +29,7 @@ class CreateFunctions(RunSQL):
             (schema,) = cursor.fetchone()
         written = [self.sql] if isinstance(self.sql, str) else self.sql
         statements = [str(each).replace(PUBLIC_PATH, f"SET search_path = {schema}, pg_temp") for each in written]
-        RunSQL(statements).database_forwards(app_label, schema_editor, from_state, to_state)
+        RunSQL(tuple(statements)).database_forwards(app_label, schema_editor, from_state, to_state)
 
 
 class SquashedMigration(Migration):

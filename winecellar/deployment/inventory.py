@@ -70,7 +70,8 @@ class OwnNames:
         # Of a newer release's tables, this code knows only how their names begin.
         self._newer_prefixes = tuple(f"{app}_" for app, _ in unknown if app not in self.other_apps)
 
-    def __contains__(self, name: str) -> bool:
+    def __contains__(self, name: object) -> bool:
+        name = str(name)
         return name in _list_declared_names() or bool(NUMBERED.fullmatch(name)) or name.startswith(self._newer_prefixes)
 
 
