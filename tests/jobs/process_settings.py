@@ -4,6 +4,7 @@ from winecellar.settings import *  # noqa: F403
 from winecellar.settings import env, timedelta
 
 # isort: split
+from jobs.processes import supervisor
 from tests.jobs.no_tasks import TASKS  # noqa: F401
 from tests.time_limits import *  # noqa: F403
 
@@ -15,3 +16,4 @@ WORKER_POLL_INTERVAL = timedelta(milliseconds=500)
 WORKER_GRACE = timedelta(seconds=env.decimal("TEST_GRACE", default=60.0))
 WORKER_WATCHDOG = timedelta(seconds=4)
 WORKER_START_LIMIT = timedelta(seconds=20)
+supervisor.AFTER_GRACE_SECONDS = 60.0  # with a short grace, a busy machine would get its stopping worker killed
