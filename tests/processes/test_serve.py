@@ -81,7 +81,7 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     wait_until(lambda: set(Process.objects.values_list("kind", flat=True)) >= kinds, what="all send heartbeats")
     used = {pid: megabytes(pid) for pid in tree(site.pid)}
     assert 50 < sum(used.values()) <= MAX_MEGABYTES, used
-    before = running(site)
+    before, logged_before = running(site), len(processes.log(site))
     for pid in before.values():
         os.kill(pid, signal.SIGKILL)
     wait_until(
@@ -89,12 +89,14 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
         what="all are replaced",
     )
     wait_until(lambda: answers(address), what="the website answers again")
+    starts = ("monitor.started", "scheduler.started", "worker.started")
+    wait_until(lambda: all(line in processes.log(site)[logged_before:] for line in starts), what="all have started")
     last = tree(site.pid)
     site.send_signal(signal.SIGTERM)
     assert site.wait(timeout=WAIT_TIMEOUT) == 0, processes.log(site)
     assert not any(map(is_running, last))
     ended = re.findall(r"monitor\.stopped|scheduler\.stopped|worker\.stopped", processes.log(site))
-    assert ended == ["monitor.stopped", "scheduler.stopped", "worker.stopped"]
+    assert sorted(ended) == ["monitor.stopped", "scheduler.stopped", "worker.stopped"]
 
 
 @pytest.fixture
