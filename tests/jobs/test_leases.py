@@ -109,6 +109,22 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
     assert not rows("SELECT 1 FROM processed_messages UNION ALL SELECT 1 FROM jobs_deadletter")
 
 
+def test_several_claims_are_acknowledged_together_each_message_by_its_own_token(send: Any) -> None:
+    ids = send(*"abc", type_="do_outside")
+    lost = claim(2)
+    make_visible()
+    again, last = claim(2, suspect_crashes=ISOLATED), claim()
+    held = [(lost, lost.messages[0]), (again, again.messages[1]), (last, last.messages[0])]
+    assert leases.ack(held, "outside") == (2, set(ids[1:]))
+    assert Delivery.objects.get().event_id == ids[0]
+
+
+def test_a_claim_knows_what_the_ledger_of_its_own_subscription_has(send: Any) -> None:
+    ours, theirs, _ = send(*"abc", type_="do_outside")
+    rows("INSERT INTO processed_messages VALUES ('outside', %s), ('other', %s) RETURNING 1", ours, theirs)
+    assert claim().processed == {ours}
+
+
 def test_a_sixth_receive_is_a_dead_letter_and_never_an_effect(send: Any) -> None:
     send("a", type_="do_outside")
     for number in range(5):  # five workers that took it and stopped responding

@@ -98,3 +98,14 @@ def test_with_djangos_defaults_statements_are_prepared_where_that_is_safe(
         ask(number)
         connection.cursor().execute("SELECT %s::bigint + 2", [number])  # as the ORM sends it
     assert known_to_the_server() == prepared
+
+
+def test_with_djangos_defaults_a_new_network_session_gets_no_statement_from_us(monkeypatch, settings):
+    settings.DATABASE_SESSION = {}
+    monkeypatch.delitem(connection.settings_dict["OPTIONS"], "prepare_threshold")
+    monkeypatch.setattr("psycopg.ConnectionInfo.host", "127.0.0.1")
+    statements = []
+    monkeypatch.setattr("psycopg.Connection.execute", lambda session, sql, *_: statements.append(sql))
+    connection.close()
+    connection.ensure_connection()
+    assert statements == []

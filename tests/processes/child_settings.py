@@ -12,6 +12,9 @@ if os.environ["DJANGO_SETTINGS_MODULE"] == __name__:
     socket.setdefaulttimeout(0.5)  # as some projects do; the worker's own sockets must wait for longer
     pace.AHEAD_SECONDS = float(os.environ.get("TEST_AHEAD", pace.AHEAD_SECONDS))
     pace.QUICK_SECONDS = pace.PLANNED_SECONDS  # so that the quick tasks are quick on a busy machine too
+    if "TEST_RESERVE" in os.environ:  # as if the database were far away, and no task quick
+        pace.QUICK_SECONDS = 0.0
+        pace.Pace.count_reserve = lambda self, now: int(os.environ["TEST_RESERVE"])  # type: ignore[method-assign]
 WORKER_GRACE = timedelta(hours=1)
 OPTIONS = {
     "default": {"MAX_ATTEMPTS": 1},

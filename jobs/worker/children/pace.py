@@ -66,7 +66,7 @@ class Pace:
         per_second = sum(ended_at > now - RATE_SECONDS for ended_at in list(self._ended_at)) / RATE_SECONDS
         claim_seconds = median_low(self._claim_seconds)
         needed = round(per_second * claim_seconds * REPLACEMENT_CLAIMS)
-        in_time = int(per_second * (claim_seconds + PLANNED_SECONDS))
+        in_time = round(per_second * (claim_seconds + PLANNED_SECONDS))
         return min(needed, in_time)
 
 

@@ -23,7 +23,7 @@ COMMANDS = {
     "dj-queue": ["dj_queue"],
 }
 settings.TASKS["default"]["OPTIONS"] = OPTIONS[BACKEND]
-del settings.DATABASES["default"]["OPTIONS"]  # Django's defaults, since preparing a statement takes a round trip
+del settings.DATABASES["default"]["OPTIONS"]  # leaves Django's defaults
 django.setup()
 import shape
 from django.core.management import call_command
