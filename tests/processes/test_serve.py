@@ -56,6 +56,14 @@ def megabytes(pid: int) -> float:
     return 0
 
 
+def megabytes_between_jobs(site: Any) -> dict[int, float]:
+    """Returns the memory of each process, or nothing while a job has a process too, as at each full minute."""
+    scheduler = running(site)["scheduler"]
+    pids = tree(site.pid)
+    used = {pid: megabytes(pid) for pid in pids}
+    return used if tree(scheduler) == [scheduler] and tree(site.pid) == pids else {}
+
+
 @pytest.fixture
 def address() -> str:
     with socket.create_server(("127.0.0.1", 0)) as probe:
@@ -79,7 +87,7 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     wait_until(lambda: answers(address), what="the website answers")
     kinds = {"worker", "scheduler", "watchman"}
     wait_until(lambda: set(Process.objects.values_list("kind", flat=True)) >= kinds, what="all send heartbeats")
-    used = {pid: megabytes(pid) for pid in tree(site.pid)}
+    used = wait_until(lambda: megabytes_between_jobs(site), what="no scheduled job runs")
     assert 50 < sum(used.values()) <= MAX_MEGABYTES, used
     before, logged_before = running(site), len(processes.log(site))
     for pid in before.values():
@@ -165,7 +173,7 @@ def test_programs_whose_supervisor_was_killed_end_by_themselves(processes: Proce
 def test_what_cannot_work_is_named_before_anything_starts(processes: Processes) -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-        site = processes.start("manage.py", "serve", BIND=f"127.0.0.1:{port}")
+        site = processes.start("manage.py", "serve", new=True, BIND=f"127.0.0.1:{port}")
         assert site.wait(timeout=WAIT_TIMEOUT) == 1
         assert f"Cannot listen on 127.0.0.1:{port}: Address already in use." in processes.log(site)
         assert "BIND=" in processes.log(site)
