@@ -77,6 +77,14 @@ class Site:
         self.ask("; ".join(f"ALTER ROLE {NAME}_{role} PASSWORD 'secret'" for role in Role))
 
 
+@pytest.fixture(autouse=True)
+def one_restore_at_a_time() -> Iterator[None]:
+    """A restore takes thousands of locks, and the server may not have room for those of two test processes."""
+    with psycopg.connect(databases.url(), autocommit=True) as session:
+        session.execute("SELECT pg_advisory_lock(hashtext('restore'))")  # until the session ends
+        yield
+
+
 @pytest.fixture
 def site(tmp_path: Path) -> Iterator[Site]:
     made = Site(databases.create(NAME), tmp_path / "backups")

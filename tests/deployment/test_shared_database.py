@@ -20,7 +20,7 @@ from jobs.lib.database import execute, fetch_value
 from jobs.lib.database.schemas import CHANNEL_SUFFIX, SCHEMA_KEY
 from tests import databases
 from tests.deployment.test_doctor import assert_names
-from tests.deployment.test_restore import MERCHANT, MERCHANTS, NAME, Site, dump, site
+from tests.deployment.test_restore import MERCHANT, MERCHANTS, NAME, Site, dump, one_restore_at_a_time, site
 from tests.processes.test_pgbouncer import PGBOUNCER, run_pgbouncer
 from winecellar.config import database_url
 from winecellar.deployment.backups import restoring
@@ -31,7 +31,7 @@ from winecellar.deployment.doctor import connections, database, schema, storage
 from winecellar.deployment.doctor.finding import FindingLevel
 from winecellar.deployment.inventory import take_inventory
 
-__all__ = ["site"]
+__all__ = ["one_restore_at_a_time", "site"]
 pytestmark = pytest.mark.slow
 needs_pgbouncer = pytest.mark.skipif(PGBOUNCER is None, reason="pgbouncer is not installed")
 ROLE = f"{NAME}_analyst"  # has no special rights
