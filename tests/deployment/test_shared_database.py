@@ -56,6 +56,7 @@ def address(url: str) -> str:
 @pytest.mark.django_db
 def test_all_that_the_migrations_create_is_known_to_be_ours(site: Site) -> None:
     """Anything else would be missing from backups."""
+    site.ask("SELECT jobs_make_months(12), pricing_stage_create('pricing_stage_1_2', ARRAY['title'])")  # as in use
     with closing(connection.copy()) as fresh:
         fresh.settings_dict["NAME"] = NAME
         inventory = take_inventory("public", fresh)
