@@ -235,7 +235,7 @@ def program(name, **options):
             os.write(1, f"{name} ends\\n".encode())
             os._exit(0)
         signal.signal(signal.SIGTERM, end)
-        print(name, "starts", flush=True)
+        os.write(1, f"{name} starts\\n".encode())
         while heartbeat.beat():
             time.sleep(0.02)
     return Program(name, run, **options)

@@ -6,19 +6,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from contextlib import closing
 from dataclasses import dataclass
 
 from django.conf import settings
-from django.db import connection
-from django.db.backends.base.base import BaseDatabaseWrapper
 
 from jobs.lib.database import fetch_all
 from jobs.subscriptions import External, load_routes
 from winecellar import gunicorn_conf
 from winecellar.deployment.database_roles import Role, role_name
 
-POOLER_PROBES = 10
 WEB = "web"
 BACKGROUND = ("worker", "scheduler", "monitor")
 ALL_PROGRAMS = (WEB, *BACKGROUND)
@@ -127,28 +123,3 @@ def fit_web_server(size: WebServerSize, limit: ConnectionLimit, needs: Mapping[s
     while size.connections > room and size.threads > 1:
         size = WebServerSize(size.processes, size.threads - 1)
     return size
-
-
-def shares_sessions(database: BaseDatabaseWrapper = connection) -> bool:
-    """Returns whether a pooler in transaction mode is in between. Sets nothing in the sessions that it gets.
-
-    An idle pooler gives two connections the same session. One that is busy, or takes its sessions in turn, gives one
-    connection several.
-    """
-    ours = {_find_session(database)}
-    if ours == {database.connection.info.backend_pid}:  # a pooler announces a made-up process ID
-        return False
-    others = set()
-    with closing(database.copy()) as other:
-        for _ in range(POOLER_PROBES):
-            others.add(_find_session(other))
-            ours.update([_find_session(database), _find_session(database)])
-            if len(ours) > 1 or len(others) > 1 or ours == others:
-                return True
-    return False
-
-
-def _find_session(database: BaseDatabaseWrapper) -> int:
-    with database.cursor() as cursor:
-        cursor.execute("SELECT pg_backend_pid()")
-        return int(cursor.fetchone()[0])

@@ -22,8 +22,8 @@ from winecellar.deployment.connection_budget import (
     count_needs,
     fit_web_server,
     read_limits,
-    shares_sessions,
 )
+from winecellar.deployment.pooler import shares_sessions
 from winecellar.operators.greeting import greet
 
 log = structlog.get_logger(__name__)

@@ -25,10 +25,10 @@ from jobs.lib.database.schemas import SCHEMA
 from winecellar import embedded_postgres
 from winecellar.deployment.backups import folder
 from winecellar.deployment.backups.programs import BackupError, environment_for, find_pg_dump
-from winecellar.deployment.connection_budget import shares_sessions
 from winecellar.deployment.database_setup import find_overlooked_site
 from winecellar.deployment.disk.space import format_bytes, measure_folder
 from winecellar.deployment.inventory import take_inventory
+from winecellar.deployment.pooler import shares_sessions
 
 # Called a few times a second with the bytes so far. It may raise to stop the work.
 OnProgress = Callable[[int], None]

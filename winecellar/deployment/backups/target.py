@@ -21,8 +21,8 @@ from jobs.queue import SERVER
 from winecellar.deployment import database_setup
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.saving import refuse_pooler
-from winecellar.deployment.connection_budget import shares_sessions
 from winecellar.deployment.disk.space import format_bytes, measure_database_disk
+from winecellar.deployment.pooler import shares_sessions
 
 CLOSING_SECONDS = 3
 POOLED_IDLE_SECONDS = 3  # workers behind a pooler poll every second

@@ -13,9 +13,10 @@ from jobs.lib import database
 from jobs.models import Process
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.saving import connect_for_backup, refuse_pooler
-from winecellar.deployment.connection_budget import count_needs, read_limits, shares_sessions
+from winecellar.deployment.connection_budget import count_needs, read_limits
 from winecellar.deployment.doctor.database import get_setting
 from winecellar.deployment.doctor.finding import Finding, note, ok, warn
+from winecellar.deployment.pooler import shares_sessions
 
 CONNECTIONS_WARN = 0.8  # of max_connections in use, after which a deployment may find none
 
