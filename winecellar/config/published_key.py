@@ -13,7 +13,7 @@ PUBLISHED_KEY = "development-only-" + "0123456789abcdef" * 3
 NEW_KEY = "the output of python3 -c 'import secrets; print(secrets.token_urlsafe(50))'"
 PROBLEM = (
     "Other computers can reach this site, so set a SECRET_KEY of your own. To keep your encrypted secrets, see"
-    " “The old default SECRET_KEY” in docs/hosting/upgrade.md."
+    " “The old default SECRET_KEY” in docs/hosting/older-releases.md."
 )
 
 
