@@ -1,6 +1,6 @@
 """Drains messages and empty tasks with this checkout and another, in turns: python -m tests.benchmarks.beside CHECKOUT
 
-Both use this virtualenv and the same server, each with its own schema. It takes about five minutes.
+Both use this virtualenv and the same server, each with its own schema. It takes several minutes.
 """
 
 from __future__ import annotations
@@ -49,7 +49,8 @@ def main() -> None:
         for name in [options.only] if options.only else DRAINS:
             system, count = DRAINS[name]
             here, there = [], []
-            for _ in range(options.runs):
+            for number in range(1, options.runs + 1):
+                print(f"{name}: run {number} of {options.runs} …", file=sys.stderr, flush=True)
                 here.append(drain(system, count))
                 there.append(drain(replace(system, checkout=checkout), count))
             print(f"{f'{name}, this checkout':26}{describe(here)}")
