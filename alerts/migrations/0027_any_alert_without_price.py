@@ -8,7 +8,7 @@ from django.db.models import Q
 
 
 class Migration(migrations.Migration):
-    dependencies = [("alerts", "0026_indexes_of_similar_wines")]
+    dependencies = [("alerts", "0026_fifth_release")]
 
     operations = [
         migrations.RemoveConstraint("alert", "alerts_alert_wine_or_search"),

@@ -22,7 +22,7 @@ ON CONFLICT (alert_id, wine_id) DO NOTHING
 
 class Migration(migrations.Migration):
     atomic = False
-    dependencies = [("alerts", "0028_memories"), ("jobs", "0032_fourth_release"), ("pricing", "0063_arrivals")]
+    dependencies = [("alerts", "0028_memories"), ("jobs", "0032_fourth_release"), ("pricing", "0063_fifth_release")]
 
     operations = [
         ValidateConstraint("alert", "alerts_alert_wine_or_search"),

@@ -5,7 +5,7 @@ from django.db import migrations, models
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("pricing", "0063_arrivals"),
+        ("pricing", "0063_fifth_release"),
     ]
 
     operations = [

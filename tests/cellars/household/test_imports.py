@@ -215,11 +215,10 @@ def test_the_migration_names_who_added_stored_rows_only_where_the_data_shows_it(
     for model in (Bottle, Import):
         model.objects.update(added_by=None)
 
-    migration = import_module("winecellar.cellars.migrations.0020_added_by_of_stored_rows").Migration
+    migration = import_module("winecellar.cellars.migrations.0022_fifth_release")
     with connection.cursor() as cursor:
-        for operation in migration.operations:
-            if "UPDATE" in getattr(operation, "sql", ""):
-                cursor.execute(operation.sql)
+        for statement in migration.FILL_ADDED_BY:
+            cursor.execute(statement)
 
     assert dict(cellar().bottles.values_list("name", "added_by__name")) == {
         **dict.fromkeys(("Early file", "Early form"), "Ali"),

@@ -4,7 +4,7 @@ from django.db import migrations
 
 
 class Migration(migrations.Migration):
-    dependencies = [("cellars", "0022_spirits")]
+    dependencies = [("cellars", "0022_fifth_release")]
 
     # Remove after 0.5.0, in a new migration: the table cellars_nightprice, whose old rows 0.4.0 deletes each night.
     operations = [migrations.SeparateDatabaseAndState(state_operations=[migrations.DeleteModel("NightPrice")])]

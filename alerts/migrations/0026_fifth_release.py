@@ -1,24 +1,26 @@
-"""Adds alerts for searches, what alerts remember of their wines, and similar wines."""
+"""Makes the changes of 0.4.0."""
 
-# squawk: ban-drop-not-null: 0.3.0 joins alerts with their wines, so it does not see those without one.
-# squawk: ban-drop-constraint: its replacement refuses the same rows of the kinds that 0.3.0 knows.
-
-import django.contrib.postgres.fields
-import django.contrib.postgres.search
-import django.db.models.deletion
-from django.contrib.postgres.operations import AddConstraintNotValid
+from django.contrib.postgres.fields import ArrayField
+from django.contrib.postgres.indexes import GinIndex
+from django.contrib.postgres.search import SearchQueryField
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 TABLES = ("alerts_alert", "alerts_pendingalert")
+HAS_SIMILAR_WINES = models.Q(("similar_wine_ids__isnull", False))
 
 
-class Migration(migrations.Migration):
-    dependencies = [
+class Migration(SquashedMigration):
+    replaces = [
         ("alerts", "0024_no_index_of_vintage_names"),
-        ("pricing", "0063_arrivals"),
+        ("alerts", "0025_searches"),
+        ("alerts", "0026_indexes_of_similar_wines"),
     ]
+    dependencies = [("alerts", "0023_third_release"), ("pricing", "0063_fifth_release")]
 
     operations = [
+        migrations.RemoveIndex("alert", "alerts_alert_vintage_name"),
         migrations.CreateModel(
             name="AlertMatch",
             fields=[
@@ -32,9 +34,34 @@ class Migration(migrations.Migration):
                 ("found_at", models.DateTimeField(null=True)),
                 ("merchant_id", models.CharField(blank=True, db_default="", max_length=40)),
                 ("event_id", models.TextField(blank=True, db_default="")),
+                (
+                    "alert",
+                    models.ForeignKey(
+                        db_index=False, on_delete=models.CASCADE, related_name="matches", to="alerts.alert"
+                    ),
+                ),
+                (
+                    "wine",
+                    models.ForeignKey(
+                        db_constraint=False,
+                        db_index=False,
+                        on_delete=models.DO_NOTHING,
+                        related_name="+",
+                        to="pricing.wine",
+                    ),
+                ),
             ],
             options={
                 "verbose_name_plural": "alert matches",
+                "indexes": [
+                    models.Index(fields=["wine"], name="alerts_alertmatch_wine"),
+                    models.Index(
+                        condition=models.Q(("found_at__isnull", False)),
+                        fields=["merchant_id"],
+                        name="alerts_alertmatch_found",
+                    ),
+                ],
+                "constraints": [models.UniqueConstraint(fields=("alert", "wine"), name="alerts_alertmatch_identity")],
             },
         ),
         migrations.CreateModel(
@@ -44,11 +71,15 @@ class Migration(migrations.Migration):
                 ("word", models.TextField(blank=True, db_collation="C")),
                 ("currency", models.CharField(max_length=3)),
                 ("highest_price", models.DecimalField(decimal_places=2, max_digits=14)),
-                ("query", django.contrib.postgres.search.SearchQueryField()),
+                ("query", SearchQueryField()),
                 ("vintage", models.PositiveSmallIntegerField(null=True)),
                 ("colour", models.CharField(blank=True, max_length=10)),
                 ("version", models.TextField()),
+                ("alert", models.ForeignKey(on_delete=models.CASCADE, related_name="+", to="alerts.alert")),
             ],
+            options={
+                "indexes": [models.Index(fields=["word", "currency", "highest_price"], name="alerts_searchkey_lookup")]
+            },
         ),
         migrations.RemoveConstraint(
             model_name="alert",
@@ -62,9 +93,7 @@ class Migration(migrations.Migration):
         migrations.AddField(
             model_name="alert",
             name="similar_wine_ids",
-            field=django.contrib.postgres.fields.ArrayField(
-                base_field=models.TextField(), blank=True, null=True, size=None
-            ),
+            field=ArrayField(base_field=models.TextField(), blank=True, null=True, size=None),
         ),
         migrations.AddField(
             model_name="decision",
@@ -73,7 +102,7 @@ class Migration(migrations.Migration):
                 db_constraint=False,
                 db_index=False,
                 null=True,
-                on_delete=django.db.models.deletion.DO_NOTHING,
+                on_delete=models.DO_NOTHING,
                 related_name="+",
                 to="pricing.wine",
             ),
@@ -99,7 +128,7 @@ class Migration(migrations.Migration):
                     field=models.ForeignKey(
                         db_index=False,
                         null=True,
-                        on_delete=django.db.models.deletion.PROTECT,
+                        on_delete=models.PROTECT,
                         related_name="alerts",
                         to="pricing.wine",
                     ),
@@ -107,13 +136,11 @@ class Migration(migrations.Migration):
                 migrations.AlterField(
                     model_name="pendingalert",
                     name="wine",
-                    field=models.ForeignKey(
-                        null=True, on_delete=django.db.models.deletion.CASCADE, related_name="+", to="pricing.wine"
-                    ),
+                    field=models.ForeignKey(null=True, on_delete=models.CASCADE, related_name="+", to="pricing.wine"),
                 ),
             ],
         ),
-        AddConstraintNotValid(
+        migrations.AddConstraint(
             model_name="alert",
             constraint=models.CheckConstraint(
                 condition=models.Q(
@@ -146,7 +173,7 @@ class Migration(migrations.Migration):
                 name="alerts_alert_has_condition",
             ),
         ),
-        AddConstraintNotValid(
+        migrations.AddConstraint(
             model_name="alert",
             constraint=models.CheckConstraint(
                 condition=models.Q(
@@ -159,45 +186,11 @@ class Migration(migrations.Migration):
                 name="alerts_alert_wine_or_search",
             ),
         ),
-        migrations.AddField(
-            model_name="alertmatch",
-            name="alert",
-            field=models.ForeignKey(
-                db_index=False, on_delete=django.db.models.deletion.CASCADE, related_name="matches", to="alerts.alert"
-            ),
-        ),
-        migrations.AddField(
-            model_name="alertmatch",
-            name="wine",
-            field=models.ForeignKey(
-                db_constraint=False,
-                db_index=False,
-                on_delete=django.db.models.deletion.DO_NOTHING,
-                related_name="+",
-                to="pricing.wine",
-            ),
-        ),
-        migrations.AddField(
-            model_name="searchkey",
-            name="alert",
-            field=models.ForeignKey(on_delete=django.db.models.deletion.CASCADE, related_name="+", to="alerts.alert"),
+        migrations.AddIndex(
+            "alert",
+            GinIndex(condition=HAS_SIMILAR_WINES, fields=["similar_wine_ids"], name="alerts_alert_similar_wines"),
         ),
         migrations.AddIndex(
-            model_name="alertmatch",
-            index=models.Index(fields=["wine"], name="alerts_alertmatch_wine"),
-        ),
-        migrations.AddIndex(
-            model_name="alertmatch",
-            index=models.Index(
-                condition=models.Q(("found_at__isnull", False)), fields=["merchant_id"], name="alerts_alertmatch_found"
-            ),
-        ),
-        migrations.AddConstraint(
-            model_name="alertmatch",
-            constraint=models.UniqueConstraint(fields=("alert", "wine"), name="alerts_alertmatch_identity"),
-        ),
-        migrations.AddIndex(
-            model_name="searchkey",
-            index=models.Index(fields=["word", "currency", "highest_price"], name="alerts_searchkey_lookup"),
+            "alert", models.Index(condition=HAS_SIMILAR_WINES, fields=["wine"], name="alerts_alert_with_similar")
         ),
     ]

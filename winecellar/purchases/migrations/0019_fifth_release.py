@@ -1,11 +1,21 @@
-"""Lets orders be held for a check, and stores payments that have no order."""
+"""Makes the changes of 0.4.0."""
 
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
-    dependencies = [("purchases", "0018_ordered_bottle")]
+
+class Migration(SquashedMigration):
+    replaces = [
+        ("purchases", "0018_ordered_bottle"),
+        ("purchases", "0019_orders_after_a_restore"),
+    ]
+    dependencies = [("purchases", "0017_refused_reversal_key")]
+
     operations = [
+        migrations.AddField("purchase", "size_ml", models.PositiveIntegerField(null=True)),
+        migrations.AddField("purchase", "product_id", models.TextField(blank=True, db_default="", default="")),
+        migrations.AddField("purchase", "product_title", models.TextField(blank=True, db_default="", default="")),
         migrations.AddField("purchase", "unchecked_since", models.DateTimeField(null=True)),
         migrations.AddField("purchase", "doubt", models.TextField(blank=True, db_default="", default="")),
         migrations.AddField("purchase", "is_payment_unknown", models.BooleanField(db_default=False, default=False)),
