@@ -2,6 +2,7 @@
 
 import gc
 import os
+import random
 from collections.abc import Iterator
 from datetime import timedelta
 from types import SimpleNamespace
@@ -25,6 +26,14 @@ hypothesis_settings.register_profile(
 hypothesis_settings.load_profile("tests")
 offline.refuse_other_hosts()
 gc.disable()  # until all tests are collected: it would take a quarter of that time
+# Their jitter decides when something is due, such as on which day a shop is read.
+MODULES_WITH_JITTER = (
+    "alerts.deliver.channels.handler",
+    "jobs.scheduler.runner",
+    "pricing.following.sources.retries",
+    "pricing.following.sources.services",
+    "pricing.pictures.handler",
+)
 
 
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
@@ -52,6 +61,15 @@ def _no_other_host() -> Iterator[None]:
     yield
     hosts, offline.refused[:] = list(offline.refused), []
     assert not hosts, f"The test tried to reach {hosts}. Use a server on this machine."
+
+
+@pytest.fixture(autouse=True)
+def _same_jitter() -> Iterator[None]:
+    """Gives each module its own seeded generator. Workers would draw from a shared one, and not always as often."""
+    with pytest.MonkeyPatch.context() as patch:
+        for module in MODULES_WITH_JITTER:
+            patch.setattr(f"{module}.random", random.Random(soak.SEED))
+        yield
 
 
 @pytest.fixture
