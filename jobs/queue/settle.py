@@ -100,6 +100,10 @@ def count_rejected(providers: Mapping[str, str]) -> list[tuple[Any, ...]]:
     return fetch_tuples(COUNT_REJECTED, [list(providers), list(providers.values())])
 
 
+# A receive beyond the limit runs no handler. So it was no attempt, even if its worker died.
+OF_ATTEMPTS = """jsonb_path_query_array(deleted.failures,
+                                        '$[*] ? (!(@.receive > $receives && @.error_class == "LeaseExpired"))',
+                                        jsonb_build_object('receives', %(receives)s::smallint))"""
 # If a redriven message fails again, it becomes a dead letter of the next generation, and the earlier one is marked.
 DEAD_LETTER = """
 WITH deleted AS (
@@ -123,9 +127,7 @@ SELECT %(consumer)s, m.id, m.event_id, m.type, m.key, m.body, m.attributes, %(ca
        %(origin)s, %(fingerprint)s, (SELECT coalesce(max(generation) + 1, 0) FROM before)
 FROM deleted JOIN jobs_message m ON m.published_at = deleted.published_at AND m.id = deleted.message_id
 RETURNING id
-""".replace("{ours}", OURS).replace(
-    "{earlier}", EARLIER.format(failures="deleted.failures", receive="%(received)s::int")
-)
+""".replace("{ours}", OURS).replace("{earlier}", EARLIER.format(failures=OF_ATTEMPTS, receive="%(received)s::int"))
 
 
 @dataclass(frozen=True)

@@ -125,9 +125,10 @@ def test_a_claim_knows_what_the_ledger_of_its_own_subscription_has(send: Any) ->
     assert claim().processed == {ours}
 
 
-def test_a_sixth_receive_is_a_dead_letter_and_never_an_effect(send: Any) -> None:
+@pytest.mark.parametrize("workers", [5, pytest.param(7, id="two die before they have made it a dead letter")])
+def test_a_sixth_receive_is_a_dead_letter_and_never_an_effect(send: Any, workers: int) -> None:
     send("a", type_="do_outside")
-    for number in range(5):  # five workers that took it and stopped responding
+    for number in range(workers):  # each took it and stopped responding
         claim(suspect_crashes=ISOLATED if number else 0)
         make_visible()
     drain(["outside"])
