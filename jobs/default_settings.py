@@ -19,8 +19,7 @@ JOURNEYS = ""  # the released way to replace EVENT_HISTORY: the module that defi
 
 # --- The queue ------------------------------------------------------------------------------------------------------
 
-# The latency target, unless a route or task queue sets its own. A warning opens when a message has waited for half of
-# it, and an urgent alarm at four fifths.
+# The latency target, unless a route or task queue sets its own. Alarms open before a message has waited this long.
 ALERT_PROMISE = timedelta(minutes=5)
 # How long a lease hides a claimed message from other workers. A worker that is silent for this long is considered dead.
 VISIBILITY_TIMEOUT = timedelta(seconds=30)
