@@ -4,7 +4,7 @@ VENV   := .venv
 # DJANGO=6.1 uses a second virtualenv, in which that version replaces the pinned one. It needs Python 3.12 or later.
 ifneq ($(filter-out 5.2,$(DJANGO)),)
 VENV   := var/django-$(DJANGO)
-OTHER_DJANGO := requirements-django-$(DJANGO).txt
+OTHER_DJANGO := requirements/django-$(DJANGO).txt
 override PYTHON := $(shell for python in $(PYTHON) python3.13 python3.12 ~/.pyenv/versions/3.1[23]*/bin/python; do \
   $$python -c 'import sys; sys.exit(sys.version_info < (3, 12))' 2>/dev/null && echo $$python && break; done)
 $(if $(PYTHON),,$(error Django $(DJANGO) needs Python 3.12 or later. Name one with PYTHON=))
@@ -27,21 +27,21 @@ FROM_PINS = --disable-pip-version-check install --no-deps --require-hashes -r
 # uv is several times as fast as pip. Only pip reads pip's configuration, which may name another package index.
 install-pinned = $(BIN)/uv pip install --python $(BIN)/python --no-deps --require-hashes -r $(1) || $(PIP) $(1)
 
-$(BIN)/uv: requirements-uv.txt
+$(BIN)/uv: requirements/uv.txt
 	@echo "Creating the virtualenv $(VENV) …"
 	@test -x $(BIN)/python || $(PYTHON) -m venv --without-pip $(VENV)
-	@$(PYTHON) -m pip --python $(BIN)/python $(FROM_PINS) requirements-uv.txt --no-compile || \
-	  ($(BIN)/python -m ensurepip && $(PIP) requirements-uv.txt)
+	@$(PYTHON) -m pip --python $(BIN)/python $(FROM_PINS) requirements/uv.txt --no-compile || \
+	  ($(BIN)/python -m ensurepip && $(PIP) requirements/uv.txt)
 	@touch $@
 
-$(DEMO): requirements-demo.txt | $(BIN)/uv
+$(DEMO): requirements/demo.txt | $(BIN)/uv
 	@echo "Installing what the demo needs …"
-	@$(call install-pinned,requirements-demo.txt)
+	@$(call install-pinned,requirements/demo.txt)
 	@touch $@
 
-$(STAMP): requirements-dev.txt $(OTHER_DJANGO) | $(BIN)/uv
+$(STAMP): requirements/dev.txt $(OTHER_DJANGO) | $(BIN)/uv
 	@echo "Installing the application with all tools …"
-	@$(call install-pinned,requirements-dev.txt)
+	@$(call install-pinned,requirements/dev.txt)
 	@$(if $(OTHER_DJANGO),$(call install-pinned,$(OTHER_DJANGO)))
 	@touch $(DEMO) $@
 

@@ -10,14 +10,14 @@ from tempfile import TemporaryDirectory
 
 ROOT = Path(__file__).resolve().parent.parent
 UV = Path(sys.executable).with_name("uv")
-DEPLOYED, DJANGO_6 = "requirements.txt", "requirements-django-6.1.txt"
+DEPLOYED, DJANGO_6 = "requirements.txt", "requirements/django-6.1.txt"
 # What each file pins. The first one decides which versions the others take.
 FILES = {
     DEPLOYED: ["pyproject.toml", "--extra=channels", "--extra=stripe", "--extra=tracing"],
-    "requirements-demo.txt": ["pyproject.toml", "--extra=demo"],
+    "requirements/demo.txt": ["pyproject.toml", "--extra=demo"],
     "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
-    "requirements-dev.txt": ["pyproject.toml", "--all-extras", "--group=dev"],
-    "requirements-uv.txt": ["--group=install"],
+    "requirements/dev.txt": ["pyproject.toml", "--all-extras", "--group=dev"],
+    "requirements/uv.txt": ["--group=install"],
     DJANGO_6: ["--group=django-6", "--no-deps"],
 }
 PIN = re.compile(r"^(?P<name>[A-Za-z0-9._-]+)(?:\[.*?\])?==(?P<version>[^\s;\\]+)", re.MULTILINE)

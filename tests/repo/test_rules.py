@@ -61,7 +61,8 @@ def test_every_alarm_has_a_paragraph_for_operators_and_every_outcome_its_meaning
     text = (ROOT / "docs/hosting/monitoring.md").read_text()
     for name, alarm in all_alarms().items():
         severity = "urgent" if alarm.severity is alarms.PAGE else "warning"
-        assert f"| [`{name}`](../runbooks/{alarm.runbook.partition('#')[0]}.md" in text, name
+        page = alarm.runbook.partition("#")[0]
+        assert re.search(rf"\| \[`{name}`\]\(\.\./(\.\./jobs/)?runbooks/{page}\.md", text), name
         assert name not in alarms.ALARMS or re.search(rf"`{name}`\]\S+ \| {severity} \|", text), name
     runbook = runbook_text("dead-letters-waiting")
     for act in ACTIONS:
@@ -105,7 +106,7 @@ def test_the_documents_name_only_files_that_exist() -> None:
 
 
 def test_everything_installed_is_pinned_with_a_hash() -> None:
-    for name in ("requirements.txt", "requirements-dev.txt", "requirements-labels.txt"):
+    for name in ("requirements.txt", "requirements/dev.txt", "requirements-labels.txt"):
         lines = (ROOT / name).read_text().splitlines()
         pins = [line for line in lines if re.match(r"^[a-z0-9]", line)]
         assert pins
@@ -116,7 +117,7 @@ def test_everything_installed_is_pinned_with_a_hash() -> None:
 def test_what_is_wanted_with_an_extra_is_pinned_with_it() -> None:
     """Where only the bare name is pinned, pip takes the newest release for the extra, and refuses it: it has no hash.
     So an install breaks on the day of somebody's release."""
-    pinned = re.findall(r"^[a-z0-9][^ ]*", (ROOT / "requirements-dev.txt").read_text(), re.MULTILINE)
+    pinned = re.findall(r"^[a-z0-9][^ ]*", (ROOT / "requirements/dev.txt").read_text(), re.MULTILINE)
     pins = {pin.name: pin.extras for pin in map(Requirement, pinned)}
     wanted = [
         (name, each)

@@ -73,5 +73,5 @@ def check_packages() -> Iterator[Finding]:
 
 def _read_pins_of_other_django() -> set[tuple[str, str]]:
     """Returns the names and versions that replace those of requirements.txt in the tests of another Django."""
-    texts = [path.read_text() for path in settings.BASE_DIR.glob("requirements-django-*.txt")]
+    texts = [path.read_text() for path in settings.BASE_DIR.glob("requirements/django-*.txt")]
     return {(pin["name"], pin["version"]) for text in texts for pin in PIN.finditer(text)}
