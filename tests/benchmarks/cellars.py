@@ -4,7 +4,8 @@
     python -m tests.benchmarks.cellars --cellars 10000   one size; three minutes
 
 A cellar has 100 rows of bottles (cellars_fill.py). The valuation takes turns with two bare statements
-(cellars_bare.py), and must come to the same totals as the tuned one. Needs Linux.
+(cellars_bare.py), and must come to the same totals as the tuned one. It runs with owners in one country and in eight,
+and each time deletes the details of an expired night. Needs Linux.
 """
 
 from __future__ import annotations
@@ -18,17 +19,20 @@ from statistics import median
 from typing import Any
 
 from tests.benchmarks import cellars_bare, server, site, traffic
-from tests.benchmarks.cellars_fill import SLOT, add_cellars
+from tests.benchmarks.cellars_fill import EIGHT_COUNTRIES, EXPIRED_DAY, ONE_COUNTRY, SLOT, add_cellars, spread_owners
 from tests.benchmarks.costs import measuring
 
 Costs = dict[str, float]
 
 CHILD = "tests.benchmarks.cellars_child"
 SHORTEST_BURST_SECONDS = 20.0  # about twenty emails
-FORGET_NIGHT = f"""
-TRUNCATE cellars_valuation, cellars_valuationlines;
+CASES = {"one country": ONE_COUNTRY, "eight countries": EIGHT_COUNTRIES}
+FORGET_VALUATIONS = "TRUNCATE cellars_valuation, cellars_valuationlines"
+# The lines of the last run become those that the next one has to delete.
+EXPIRE_NIGHT = f"""
+TRUNCATE cellars_valuation;
+UPDATE cellars_valuationlines SET day = {EXPIRED_DAY};
 DELETE FROM cellars_night WHERE day = date '{SLOT}';
-DELETE FROM cellars_frozenprice WHERE day = date '{SLOT}';
 """
 CHECKSUMS = """
 SELECT count(*), sum(value), sum(bottles), sum(without_value),
@@ -54,38 +58,45 @@ def measure(cellars: int, runs: int, import_rows: int) -> Costs:
 
 
 def compare(runs: int) -> Costs:
-    """Runs the bare statements and the valuation in turns. Returns the median costs of the valuation."""
+    """Runs the bare statements and the valuation in turns. Returns the valuation's median costs with one country."""
     turns = [_take_turns() for _ in range(runs)]
-    for name in ("plain", "tuned"):
-        by_time = median(turn[name]["seconds"] / turn["ours"]["seconds"] for turn in turns)
-        by_cpu = median(_cpu(turn[name]) / _cpu(turn["ours"]) for turn in turns)
-        print(f"  ours has {by_time:.2f} of the {name} statement's speed, and {by_cpu:.2f} by CPU time", flush=True)
-    return {figure: median(turn["ours"][figure] for turn in turns) for figure in turns[0]["ours"]}
+    for case in CASES:
+        for name in ("plain", "tuned"):
+            by_time = median(turn[name]["seconds"] / turn[case]["seconds"] for turn in turns)
+            by_cpu = median(_cpu(turn[name]) / _cpu(turn[case]) for turn in turns)
+            print(f"  {case}: {by_time:.2f} of the {name} statement's speed, and {by_cpu:.2f} by CPU time")
+        share = max(turn[case]["longest_transaction"] / turn[case]["seconds"] for turn in turns)
+        print(f"  {case}: the longest transaction takes {share:.1%} of its run", flush=True)
+    ours = [turn["one country"] for turn in turns]
+    return {figure: median(costs[figure] for costs in ours) for figure in ours[0]}
 
 
 def _take_turns() -> dict[str, Costs]:
-    plain = value_by_statement(cellars_bare.PLAIN)
-    tuned = value_by_statement(cellars_bare.TUNED)
+    turn = {}
+    for name, sql in (("plain", cellars_bare.PLAIN), ("tuned", cellars_bare.TUNED)):
+        turn[name] = value_by_statement(sql)
+        print(f"  {name}: {_describe(turn[name])}", flush=True)
     expected = checksums()
-    ours = value_by_product()
-    if checksums() != expected:
-        raise RuntimeError(f"The valuation has the checksums {checksums()}, and the tuned statement {expected}.")
-    transactions = f"{ours['transactions']} transactions, the longest {ours['longest_transaction']:.1f} s"
-    print(f"  plain: {_describe(plain)}")
-    print(f"  tuned: {_describe(tuned)}")
-    print(f"  ours:  {_describe(ours)}, Python {ours['memory_mb']:.0f} MB; {transactions}", flush=True)
-    return {"plain": plain, "tuned": tuned, "ours": ours}
+    for case, zones in CASES.items():
+        ours = turn[case] = value_by_product(zones)
+        if checksums() != expected:
+            raise RuntimeError(f"The valuation has the checksums {checksums()}, and the tuned statement {expected}.")
+        longest = f"the longest is number {ours['longest_number']} with {ours['longest_transaction']:.1f} s"
+        print(f"  ours, {case}: {_describe(ours)}, Python {ours['memory_mb']:.0f} MB")
+        print(f"    {ours['transactions']} transactions, {longest}", flush=True)
+    return turn
 
 
 def value_by_statement(sql: str) -> Costs:
-    _forget_night()
+    _prepare(FORGET_VALUATIONS)
     with server.connect(site.DATABASE) as session, measuring(session) as costs:
         session.execute(sql)
     return costs
 
 
-def value_by_product() -> Costs:
-    _forget_night()
+def value_by_product(zones: dict[str, str]) -> Costs:
+    spread_owners(zones)
+    _prepare(EXPIRE_NIGHT, "VACUUM ANALYZE cellars_valuationlines")
     costs: Costs = site.call(CHILD, "night")
     return costs
 
@@ -94,8 +105,8 @@ def checksums() -> tuple[Any, ...]:
     return server.execute(CHECKSUMS, site.DATABASE)[0]
 
 
-def _forget_night() -> None:
-    for statement in (FORGET_NIGHT, "VACUUM cellars_frozenprice", "CHECKPOINT"):
+def _prepare(*statements: str) -> None:
+    for statement in (*statements, "CHECKPOINT"):
         server.execute(statement, site.DATABASE)
 
 

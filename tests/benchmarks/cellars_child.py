@@ -49,7 +49,13 @@ def value_night(slot: datetime) -> dict[str, Any]:
     connection.ensure_connection()
     with measuring(connection.connection) as costs:
         value_cellars(slot=slot, fenced=fenced, progress=lambda *_, **__: None, now=datetime.now(UTC))
-    return {**costs, "transactions": len(durations), "longest_transaction": max(durations)}
+    longest = max(durations)
+    return {
+        **costs,
+        "transactions": len(durations),
+        "longest_transaction": longest,
+        "longest_number": durations.index(longest) + 1,
+    }
 
 
 def value_nights() -> None:

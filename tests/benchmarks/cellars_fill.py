@@ -14,9 +14,21 @@ SLOT = "2026-11-30 02:00:00+00"
 WINES = 50_000
 ROUNDS, BOTTLES_PER_ROUND = 10, 10
 WRITERS = 2
+# Owners have chosen no country, so their time zone decides.
+ONE_COUNTRY = {"US": "America/New_York"}
+EIGHT_COUNTRIES = ONE_COUNTRY | {
+    "AU": "Australia/Sydney",
+    "CA": "America/Toronto",
+    "CH": "Europe/Zurich",
+    "DE": "Europe/Berlin",
+    "FR": "Europe/Paris",
+    "GB": "Europe/London",
+    "IT": "Europe/Rome",
+}
+EXPIRED_DAY = f"date '{SLOT}' - 30"
 
 # One wine in twenty has no offer, and the others have three, one of them in euros. Half of the offers have been
-# withdrawn. The night before has prices too, since the valuation compares with them.
+# withdrawn.
 CATALOGUE = """
 INSERT INTO pricing_exchangerate (currency, day, per_eur, source)
 SELECT currency, date '{slot}', per_eur, 'benchmark'
@@ -35,11 +47,18 @@ FROM generate_series(1, {wines}) n, generate_series(1, 3) m,
 WHERE n % 20 <> 0;
 INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (date '{slot}' - 1, timestamptz '{slot}' - interval '1 day', '{{"USD": "1", "EUR": "0.81", "GBP": "0.63"}}',
-        now(), 0);
+        now(), {cellars});
+"""
+MOVE_OWNERS = "UPDATE accounts_user SET time_zone = (ARRAY{zones})[1 + id % cardinality(ARRAY{zones})]"
+# The prices of the night before, with which the valuation compares, and of an expired night, which it deletes.
+EARLIER_PRICES = """
+TRUNCATE cellars_frozenprice;
 INSERT INTO cellars_frozenprice (day, wine_id, country, includes_untaxed, size_ml, usd, currency, merchant_id,
                                  lapsed_merchant_ids)
-SELECT DISTINCT ON (wine_id) date '{slot}' - 1, wine_id, '', false, 750, price_usd + 1, 'USD', merchant_id, '{{}}'
-FROM pricing_offer ORDER BY wine_id, price_usd;
+SELECT day, wine_id, country, false, 750, price_usd + 1, 'USD', merchant_id, '{{}}'
+FROM (SELECT DISTINCT ON (wine_id) wine_id, price_usd, merchant_id FROM pricing_offer ORDER BY wine_id, price_usd) best,
+     unnest(ARRAY[{expired_day}, date '{slot}' - 1]) day, unnest(ARRAY{countries}) country
+ORDER BY day, wine_id, country
 """
 CELLARS = """
 WITH owner AS (
@@ -82,16 +101,24 @@ BULK_SETTINGS = "SET session_replication_role = replica; SET maintenance_work_me
 
 def add_cellars(cellars: int, wines: int = WINES) -> int:
     """Returns the number of rows of bottles."""
-    _write(CATALOGUE.format(wines=wines, slot=SLOT))
     _write(CELLARS.format(cellars=cellars))
     indexes = dict(server.execute(INDEXES, site.DATABASE))
     _write(f"DROP INDEX {', '.join(indexes)}")  # building them afterwards is faster
     rounds = [ROUND.format(round=number, bottles=BOTTLES_PER_ROUND, wines=wines, slot=SLOT) for number in range(ROUNDS)]
     with ThreadPoolExecutor(WRITERS) as writers:
+        catalogue = writers.submit(_write, CATALOGUE.format(wines=wines, slot=SLOT, cellars=cellars))
         rows = sum(writers.map(_write, rounds))
         list(writers.map(_write, indexes.values()))
+        catalogue.result()
     _write("VACUUM ANALYZE")
     return rows
+
+
+def spread_owners(zones: dict[str, str]) -> None:
+    """Spreads the owners evenly over these countries, and replaces all frozen prices by earlier ones for them."""
+    _write(MOVE_OWNERS.format(zones=list(zones.values())))
+    _write(EARLIER_PRICES.format(countries=list(zones), expired_day=EXPIRED_DAY, slot=SLOT))
+    _write("VACUUM ANALYZE accounts_user, cellars_frozenprice")
 
 
 def _write(sql: str) -> int:

@@ -23,12 +23,15 @@ def feed_keys() -> Iterator[list[str]]:
         server.drop(site.DATABASE)
 
 
-def test_the_valuation_and_the_tuned_statement_agree_on_every_source_of_value() -> None:
+@pytest.mark.parametrize("case", cellars.CASES)
+def test_the_valuation_and_the_tuned_statement_agree_on_every_source_of_value(case: str) -> None:
     cellars.value_by_statement(cellars_bare.TUNED)
     expected = cellars.checksums()
     sources = server.execute("SELECT DISTINCT unnest(sources) FROM cellars_valuationlines", site.DATABASE)
     assert {source for (source,) in sources} == set(Source)
-    ours = cellars.value_by_product()
+    ours = cellars.value_by_product(cellars.CASES[case])
+    compared = "SELECT DISTINCT country FROM cellars_frozenprice WHERE previous_share IS NOT NULL"
+    assert {country for (country,) in server.execute(compared, site.DATABASE)} == set(cellars.CASES[case])
     assert cellars.checksums() == expected
     assert expected[0] == 30
     assert ours["transactions"] > 2

@@ -1,18 +1,21 @@
 """Cellars and bottles for the tests: alice's, with Montrose in it."""
 
-from contextlib import AbstractContextManager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from itertools import count
 from typing import Any
 
 from django.db import transaction
 
+from jobs.errors import LockLostError
 from jobs.messages import new_event_id
 from pricing.models import Merchant, Offer, PriceHistory, Wine
 from tests.cast import merchant, person, wine
 from winecellar.cellars.bottles.keys import new_key
 from winecellar.cellars.models import Bottle, Cellar, Valuation
-from winecellar.cellars.valuation.nightly import ValuationTotals, value_cellars
+from winecellar.cellars.valuation.nightly import Fenced, ValuationTotals, value_cellars
 
 SLOT = datetime(2026, 3, 14, 2, 0, tzinfo=UTC)
 NIGHT = SLOT.date()
@@ -71,6 +74,20 @@ def history(price: str, *, of: Wine, by: Merchant, hours: float, late: bool = Fa
 
 def unfenced() -> AbstractContextManager[Any]:
     return transaction.atomic()
+
+
+def losing_lock(*, after: int) -> Fenced:
+    """Commits so many transactions, and rolls back the next."""
+    committed = count()
+
+    @contextmanager
+    def fenced() -> Iterator[None]:
+        with transaction.atomic():
+            yield
+            if next(committed) >= after:
+                raise LockLostError("taken over")
+
+    return fenced
 
 
 def value(slot: datetime = SLOT, **options: Any) -> ValuationTotals:

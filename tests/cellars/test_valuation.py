@@ -15,7 +15,7 @@ from jobs.errors import LockLostError
 from pricing.models import Availability, ExchangeRate, Offer
 from pricing.money.reference_rates import reference_rates
 from tests.cast import merchant, wine
-from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, offered, unfenced, valuation, value
+from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, losing_lock, offered, unfenced, valuation, value
 from tests.cellars.reference import ShopPrice, Valuer
 from winecellar.cellars.models import FrozenPrice, Night, Valuation, ValuationLines
 from winecellar.cellars.valuation import nightly, values_now
@@ -260,7 +260,7 @@ def test_a_cellar_made_after_the_run_is_valued_by_the_next_run_of_that_night_at_
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("stops_after", range(6))
+@pytest.mark.parametrize("stops_after", range(9))
 def test_an_interrupted_run_resumes_with_the_same_result(stops_after: int, settings: LazySettings) -> None:
     settings.VALUATION_CHUNK = 2
     five_cellars()
@@ -268,27 +268,18 @@ def test_an_interrupted_run_resumes_with_the_same_result(stops_after: int, setti
         value()
         expected = result()
         transaction.set_rollback(True)
-    entered = 0
-
-    @contextmanager
-    def dies() -> Iterator[None]:
-        nonlocal entered
-        entered += 1
-        with transaction.atomic():
-            yield
-            if entered > stops_after:
-                raise LockLostError("taken over")
-
+    # Three transactions come before the first cellars: for the rates, the prices and their statistics.
+    kept = min(2 * max(stops_after - 3, 0), 5)
     reports: list[tuple[int, int]] = []
     with pytest.raises(LockLostError):
-        value(fenced=dies)
+        value(fenced=losing_lock(after=stops_after))
     # Chunks before the loss are kept, and the one in which it was noticed is not.
-    assert Valuation.objects.count() == min(2 * max(stops_after - 1, 0), 5)
+    assert Valuation.objects.count() == kept
     offered("1.00", hours=0.5)  # the prices are frozen by the first run, if it came so far
     again = value(progress=lambda done, total, **_: reports.append((done, total)))
-    assert again.cellars == 5 - min(2 * max(stops_after - 1, 0), 5)
+    assert again.cellars == 5 - kept
     assert reports[-1:] == ([(5, 5)] if again.cellars else [])
-    if stops_after:
+    if stops_after > 1:
         assert result() == expected
 
 

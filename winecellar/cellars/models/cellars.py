@@ -223,6 +223,10 @@ class Bottle(models.Model):
         # For deleting wines. The foreign key has no index of its own, since Django would add a second one for LIKE.
         indexes = (
             models.Index(name="cellars_bottle_of_wine", fields=["wine"], condition=Q(wine__isnull=False)),
+            # For the nightly valuation, which needs the countries of each wine's owners.
+            models.Index(
+                name="cellars_bottle_held", fields=["wine", "cellar"], condition=Q(wine__isnull=False, quantity__gt=0)
+            ),
             models.Index(name="cellars_bottle_of_author", fields=["author"], condition=Q(author__isnull=False)),
             models.Index(name="cellars_bottle_added_by", fields=["added_by"], condition=Q(added_by__isnull=False)),
             # For the bottles that a new wine may be. With `fastupdate`, each of its keys would scan a pending list.

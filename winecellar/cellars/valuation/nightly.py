@@ -11,6 +11,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import asdict, dataclass
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from django.conf import settings
@@ -51,16 +52,20 @@ def run(run: Run) -> None:
 def value_cellars(*, slot: datetime, fenced: Fenced, progress: Progress, now: datetime) -> ValuationTotals:
     """Values every cellar that has no valuation of the slot's day yet.
 
-    `fenced` opens the transaction of each chunk, and raises if this run may no longer write. After each chunk,
-    `progress(done, total, **counts)` is called.
+    `fenced` opens the transaction of each chunk, and raises if this run may no longer write. After each chunk of
+    cellars, `progress(done, total, **counts)` is called.
     """
     totals = ValuationTotals()
     with fenced():
-        night = _freeze_night(slot, now)
-        previous, following = _compare_with_neighbours(night)
-    # An interrupted run may have valued some already.
-    done = Cellar.objects.filter(pk__lte=night.valued_to).count()
-    cellar_count = Cellar.objects.count()
+        night, is_resumed = _begin_night(slot, now)
+        previous, following = _find_neighbours(night)
+        done = Cellar.objects.filter(pk__lte=night.valued_to).count()
+        cellar_count = Cellar.objects.count()
+    _for_all_wines(fenced, partial(freeze_prices, night=night, previous=previous))
+    if previous and is_resumed:  # it may have been valued since the first run froze its prices
+        _for_all_wines(fenced, partial(compare_prices, earlier=previous, later=night))
+    if following:
+        _for_all_wines(fenced, partial(compare_prices, earlier=night, later=following))
     while True:
         with fenced():
             chunk_size, chunk = _value_chunk(night, previous, following, now)
@@ -68,38 +73,41 @@ def value_cellars(*, slot: datetime, fenced: Fenced, progress: Progress, now: da
             break
         done, totals = done + chunk_size, totals + chunk
         progress(done, max(cellar_count, done), **asdict(totals))
-    with fenced():
-        _purge_details(night, previous)
+    _purge_details(fenced, night, previous)
     return totals
 
 
-FREEZE_NIGHT = """
+BEGIN_NIGHT = """
 INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (%(day)s, %(slot)s, %(rates)s::jsonb, %(now)s, 0)
 ON CONFLICT (day) DO NOTHING
 """
 
 
-def _freeze_night(slot: datetime, now: datetime) -> Night:
-    """Stores the night's rates and prices, unless an earlier run did."""
+def _begin_night(slot: datetime, now: datetime) -> tuple[Night, bool]:
+    """Stores the night with its rates, unless an earlier run did. Returns it, and whether one did."""
     day = slot.date()
-    execute(FREEZE_NIGHT, {"day": day, "slot": slot, "rates": dump_rates(rates_on(day)), "now": now})
-    night = Night.objects.get(pk=day)
-    freeze_prices(night)
-    return night
+    inserted = execute(BEGIN_NIGHT, {"day": day, "slot": slot, "rates": dump_rates(rates_on(day)), "now": now})
+    return Night.objects.get(pk=day), not inserted
 
 
-def _compare_with_neighbours(night: Night) -> tuple[Night | None, Night | None]:
-    """Compares the night's prices with those of the nights before and after it, and returns these nights."""
-    previous = Night.objects.filter(day__lt=night.day).order_by("day").last()
-    following = Night.objects.filter(day__gt=night.day).order_by("day").first()
+def _find_neighbours(night: Night) -> tuple[Night | None, Night | None]:
+    """Returns the nights before and after this one, with which its prices are compared."""
+    nights = Night.objects.filter(valued_to__gt=0).order_by("day")  # the others may have only some of their prices
+    previous = nights.filter(day__lt=night.day).last()
+    following = nights.filter(day__gt=night.day).first()
     if following and not FrozenPrice.objects.filter(day=following.day).exists():
         return None, None  # too old to be corrected, so it keeps the price changes of this night
-    if previous:
-        compare_prices(earlier=previous.day, later=night.day)
-    if following:
-        compare_prices(earlier=night.day, later=following.day)
     return previous, following
+
+
+def _for_all_wines(fenced: Fenced, step: Callable[[str], str | None]) -> None:
+    """Runs a function of night_prices.py for each chunk of wines, in a transaction of its own."""
+    after: str | None = ""
+    while after is not None:
+        with fenced():
+            execute(CHUNK_SETTINGS)
+            after = step(after)
 
 
 # Claims the next cellars by moving `valued_to` over them. A concurrent run of the same night waits for the row lock.
@@ -197,11 +205,18 @@ def _night_parameters(night: Night, previous: Night | None) -> dict[str, Any]:
     return {"day": night.day, "rates": dumps(night.rates), "previous_rates": dumps(previous.rates if previous else {})}
 
 
-def _purge_details(night: Night, previous: Night | None) -> None:
+PURGE_CHUNK = 10_000
+PURGE = "DELETE FROM {table} WHERE ctid = ANY(ARRAY(SELECT ctid FROM {table} WHERE day < %s ORDER BY day LIMIT %s))"
+
+
+def _purge_details(fenced: Fenced, night: Night, previous: Night | None) -> None:
     """Deletes the lines and prices of old nights. Their totals stay.
 
     The previous night keeps them however old it is, since the nights after it may still be caught up.
     """
     oldest = min(night.day - settings.VALUATION_DETAIL_RETENTION, previous.day if previous else night.day)
     for table in ("cellars_valuationlines", "cellars_frozenprice"):
-        execute(f"DELETE FROM {table} WHERE day < %s", [oldest])  # noqa: S608  # constant names
+        deleted = PURGE_CHUNK
+        while deleted == PURGE_CHUNK:
+            with fenced():
+                deleted = execute(PURGE.format(table=table), [oldest, PURGE_CHUNK])
