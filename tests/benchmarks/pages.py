@@ -3,7 +3,7 @@
 SQL creates a hundred thousand wines, a million alerts and ten million rows of history. The product rebuilds the search
 documents, and the daily prices for a sample of wines. Each page is requested through Django's whole middleware, one
 after the other, at random addresses; the time includes rendering. One person has a very large cellar
-(pages_collector.py).
+(pages_collector.py). `--home` measures only the home page, in a usual week and with ten times the news (pages_news.py).
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from dataclasses import asdict, dataclass
 from statistics import median_high
 from typing import Any
 
-from tests.benchmarks import pages_collector, server
+from tests.benchmarks import pages_collector, pages_news, server
 
 DATABASE = "bench-pages"
 MERCHANTS = 5
@@ -119,9 +119,7 @@ def in_child(what: str, size: Size) -> None:
     if what == "migrate":
         call_command("migrate", verbosity=0)
     elif what == "project":
-        from django.utils import timezone
-
-        from pricing.history import daily_store, price_drops
+        from pricing.history import daily_store
         from pricing.search import index as search_index
 
         sample = [f"wn_{n}" for n in range(1, min(SAMPLE, size.wines) + 1)]
@@ -132,10 +130,25 @@ def in_child(what: str, size: Size) -> None:
         rows = daily_store.rebuild(sample)
         took = time.perf_counter() - began
         print(f"analytics-rollup: {rows:,} days of {len(sample):,} wines in {took:,.0f} s", file=sys.stderr)
-        price_drops.find_biggest_drops(now=timezone.now())
         pages_collector.match_bottles()
+    elif what == "home":
+        measure_home(size)
     else:
         measure(size)
+
+
+def measure_home(size: Size) -> None:
+    from jobs.lib.garbage_collection import freeze_loaded_objects
+    from winecellar.accounts.models import User
+
+    freeze_loaded_objects()  # as wsgi.py does
+    people = list(User.objects.order_by("pk")[:50])
+    collector = User.objects.get(email=pages_collector.EMAIL)
+    readers = {VISITOR: people, "first page, signed in": people, "a collector's first page": [collector]}
+    for percent in (pages_news.USUAL_PERCENT, 10 * pages_news.USUAL_PERCENT):
+        print_heading(pages_news.replace_news(percent))
+        for kind, users in readers.items():
+            measure_page(kind, lambda person: "/", users, size.requests)
 
 
 def measure(size: Size) -> None:
@@ -186,13 +199,18 @@ def measure(size: Size) -> None:
         "settings of mail": lambda person: "/account/notifications",
         "my account": lambda person: "/account",
     }
-    print("| page | median, ms | 95th percentile, ms | worst, ms | Python's CPU, median, ms | most queries |")
-    print("| --- | --- | --- | --- | --- | --- |")
+    print_heading(pages_news.replace_news(pages_news.USUAL_PERCENT))
     for kind, path in kinds.items():
         measure_page(kind, path, people, size.requests)
     collector = User.objects.get(email=pages_collector.EMAIL)
     for kind, path in pages_collector.list_pages(chance).items():
         measure_page(kind, path, [collector], size.requests)
+
+
+def print_heading(news: str) -> None:
+    print(f"\nWith {news}:\n")
+    print("| page | median, ms | 95th percentile, ms | worst, ms | Python's CPU, median, ms | most queries |")
+    print("| --- | --- | --- | --- | --- | --- |")
 
 
 def measure_page(kind: str, path: Callable[[Any], str], people: list[Any], requests: int) -> None:
@@ -227,6 +245,7 @@ def main() -> None:
     parser.add_argument("--alerts", type=int, default=Size.alerts)
     parser.add_argument("--history", type=int, default=Size.history)
     parser.add_argument("--requests", type=int, default=Size.requests)
+    parser.add_argument("--home", action="store_true", help="only the home page, also with ten times the news")
     parser.add_argument("--keep", action="store_true", help="measure in the database of the run before, and keep it")
     parser.add_argument("--child", help=argparse.SUPPRESS)
     parser.add_argument("--size", help=argparse.SUPPRESS)
@@ -239,7 +258,7 @@ def main() -> None:
     with server.running():
         if not options.keep or not server.execute(f"SELECT 1 FROM pg_database WHERE datname = '{DATABASE}'"):
             make(size)
-        print(child("measure", size))
+        print(child("home" if options.home else "measure", size))
         if not options.keep:
             server.drop(DATABASE)
 

@@ -1,5 +1,6 @@
 """Runs the page benchmark with little data: it requests every kind of page."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -22,4 +23,11 @@ def test_every_kind_of_page_is_measured() -> None:
     table = pages.child("measure", SIZE)
     assert table.count("| search, ") == 8
     assert "| a wine, all |" in table and "| an alert |" in table
-    assert table.count("| a collector's ") == 13
+    assert table.count("| a collector's ") == 14
+
+
+def test_the_home_page_is_measured_with_little_and_with_much_news() -> None:
+    tables = pages.child("home", SIZE)
+    usual, busy = re.findall(r"With (\d+) reduced and (\d+) new wines", tables)
+    assert all(0 < 5 * int(few) < int(many) for few, many in zip(usual, busy, strict=True))
+    assert tables.count("first page") == 6

@@ -1,0 +1,46 @@
+"""Gives the page benchmark its week: a share of the wines is reduced, and as many others are new.
+
+News comes in bulk, as from price lists: there are five discounts, and each shop's wines arrive once a day.
+"""
+
+from __future__ import annotations
+
+USUAL_PERCENT = 5
+# A wine's lot, from 0 to 99, has nothing to do with its name, its shops or its owners.
+LOT = "mod(abs(hashtext(wine_id)::bigint), 100)"
+NUMBER = "substr(wine_id, 4)::int"
+STATEMENTS = (
+    "DELETE FROM pricing_pricehistory WHERE event_id = 'last week'",
+    f"""
+    INSERT INTO pricing_pricehistory (wine_id, merchant_id, price_usd, observed_at, event_id, late)
+    SELECT wine_id, merchant_id,
+           price_usd / CASE WHEN {LOT} < %(percent)s THEN 0.9 - 0.05 * mod({NUMBER} / 7, 5) ELSE 1 END,
+           now() - interval '7 days', 'last week', false
+    FROM pricing_anyoffer
+    """,
+    f"UPDATE pricing_anyoffer SET occurred_at = now() - mod({NUMBER}, 6) * interval '1 day'",
+    "DELETE FROM pricing_arrival",
+    f"""
+    INSERT INTO pricing_arrival (wine_id, merchant_id, terms, arrived_at)
+    SELECT wine_id, merchant_id, terms, occurred_at - substr(merchant_id, 5)::int * interval '1 hour'
+    FROM pricing_anyoffer WHERE {LOT} >= 100 - %(percent)s
+    """,
+)
+
+
+def replace_news(percent: int) -> str:
+    """Makes this percentage of the wines in stock reduced, and as many new: 50 at most. Returns how many they are."""
+    from django.db import connection
+    from django.utils import timezone
+
+    from pricing.history import price_drops
+    from pricing.models import Arrival
+
+    with connection.cursor() as cursor:
+        for statement in STATEMENTS:
+            cursor.execute(statement, {"percent": percent})
+        cursor.execute("VACUUM ANALYZE pricing_pricehistory, pricing_anyoffer, pricing_arrival")
+        reduced = price_drops.find_biggest_drops(now=timezone.now())
+        cursor.execute("VACUUM ANALYZE pricing_biggestdrop")
+    new = Arrival.objects.values("wine").distinct().count()
+    return f"{reduced:,} reduced and {new:,} new wines"
