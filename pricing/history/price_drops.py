@@ -15,10 +15,10 @@ from typing import NamedTuple
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.constants import LARGEST_PRICE
-from pricing.currencies.display_currency import current_reader
+from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
+from pricing.currencies.display_currency import current_reader, latest_converter
 from pricing.models import BiggestDrop
-from pricing.money.conversion import stated_price
+from pricing.money.conversion import CurrencyAmount, stated_price
 from pricing.offers.arrivals import load_arrivals
 from pricing.offers.selectors import EARLIER_PRICE, FIRST_PRICE, CurrentOffer, load_offers
 from pricing.shopper import Shopper
@@ -30,7 +30,11 @@ WINES_AT_ONCE = 2_000
 # A best price can have fallen only where an offer is cheaper than it was or than it began, or is new to an older wine.
 # If it has come back with its price from a lapse that began earlier, the drop may be as old as the lapse.
 CHEAPER_OFFERS = f"""
-SELECT offer.wine_id FROM pricing_anyoffer offer
+SELECT offer.wine_id, coalesce(nullif(offer.native_currency, ''), '{PRICE_CURRENCY}') AS currency,
+       coalesce(offer.native_price, offer.price_usd) AS amount,
+       CASE WHEN earlier.native_currency = offer.native_currency
+           THEN coalesce(earlier.native_price, earlier.price_usd) END AS earlier_amount
+FROM pricing_anyoffer offer
 LEFT JOIN {EARLIER_PRICE} ON true LEFT JOIN {FIRST_PRICE} ON true
 WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL
   AND NOT (coalesce(offer.lapsed_at <= %(earlier)s, false) AND EXISTS (
@@ -45,13 +49,14 @@ WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL
            OR EXISTS (SELECT FROM pricing_pricehistory WHERE wine_id = offer.wine_id AND observed_at <= %(earlier)s) END
 """  # noqa: S608  (constants)
 CANDIDATES_OF_ALL = f"""
-SELECT id FROM pricing_wine WHERE retired_at IS NULL AND visibility = 'public' AND id IN ({CHEAPER_OFFERS})
+SELECT id FROM pricing_wine
+WHERE retired_at IS NULL AND visibility = 'public' AND id IN (SELECT wine_id FROM ({CHEAPER_OFFERS}) cheaper)
 """  # noqa: S608  (constants)
-# OFFSET 0 and ARRAY() make Postgres look up each wine by its index, and only those that it finds in pricing_wine.
-CANDIDATES_AMONG = f"""
-SELECT id FROM pricing_wine WHERE retired_at IS NULL AND id = ANY(ARRAY(
-    SELECT given FROM unnest(%(wines)s::text[]) given WHERE EXISTS ({CHEAPER_OFFERS} AND offer.wine_id = given OFFSET 0)
-))
+# OFFSET 0 makes Postgres look up each wine by its index, and only those that it finds in pricing_wine.
+CHEAPER_OFFERS_AMONG = f"""
+SELECT cheaper.* FROM unnest(%(wines)s::text[]) given,
+LATERAL ({CHEAPER_OFFERS} AND offer.wine_id = given OFFSET 0) cheaper
+WHERE (SELECT retired_at IS NULL FROM pricing_wine WHERE id = cheaper.wine_id)
 """  # noqa: S608  (constants)
 
 
@@ -69,7 +74,11 @@ class WinePriceDrop(NamedTuple):
 
     @property
     def percent(self) -> Decimal:
-        return (self.before - self.now) / self.before * 100
+        return _percent_less(self.before, self.now)
+
+
+def _percent_less(before: Decimal, now: Decimal) -> Decimal:
+    return (before - now) / before * 100
 
 
 def has_dropped(before: Decimal, now: Decimal, *, percent: int = NOTABLE_PERCENT) -> bool:
@@ -138,11 +147,39 @@ def find_biggest_drops(*, now: datetime) -> int:
 
 
 def biggest_drops(wine_ids: Iterable[str], *, earlier: datetime, limit: int) -> list[WinePriceDrop]:
-    """Returns the wines whose best price for the reader fell most since `earlier`, in percent: 1 to 3 queries."""
+    """Returns the wines whose best price for the reader fell most since `earlier`, in percent.
+
+    Prices the most promising wines first, in growing batches, until no other can beat them: usually 1 to 3 queries.
+    """
+    reader = current_reader()
+    waiting = _rank_candidates(wine_ids, reader.currency, earlier=earlier)
+    drops: list[WinePriceDrop] = []
+    batch_size = 4 * limit
+    while waiting and (len(drops) < limit or waiting[0] < _biggest_first(drops[-1])):
+        batch = [wine_id for _, wine_id in waiting[:batch_size]]
+        found = _find_drops(batch, reader, earlier=earlier, percent=NOTABLE_PERCENT)
+        drops = heapq.nsmallest(limit, [*drops, *found], key=_biggest_first)
+        del waiting[:batch_size]
+        batch_size *= 2
+    return drops
+
+
+def _rank_candidates(wine_ids: Iterable[str], currency: str, *, earlier: datetime) -> list[tuple[Decimal, str]]:
+    """Returns the best key of `_biggest_first` that each wine with a cheaper offer can have, in their order: 1 query.
+
+    A best price has fallen no more than the offer that has it now. An offer without an earlier price sets no limit.
+    """
     values = {"earlier": earlier, "share": 1 - Decimal(NOTABLE_PERCENT) / 100, "wines": list(wine_ids)}
-    candidates = [wine_id for (wine_id,) in database.fetch_tuples(CANDIDATES_AMONG, values)]
-    drops = _find_drops(candidates, current_reader(), earlier=earlier, percent=NOTABLE_PERCENT)
-    return heapq.nsmallest(limit, drops, key=_biggest_first)
+    convert = latest_converter().convert
+    at_most: dict[str, Decimal] = {}
+    for offer in database.fetch_all(CHEAPER_OFFERS_AMONG, values):
+        percent = Decimal(100)
+        if offer.earlier_amount:
+            before = convert(CurrencyAmount(offer.earlier_amount, offer.currency), currency)
+            now = convert(CurrencyAmount(offer.amount, offer.currency), currency)
+            percent = _percent_less(before, now)
+        at_most[offer.wine_id] = max(percent, at_most.get(offer.wine_id, percent))
+    return sorted((-percent, wine_id) for wine_id, percent in at_most.items())
 
 
 def _find_drops(

@@ -1,8 +1,10 @@
 """Defines merchants' current prices, and the prices that wait before they are published."""
 
+from datetime import UTC
+
 from django.db import models
 from django.db.models import Func, Q, Value
-from django.db.models.functions import Now
+from django.db.models.functions import Now, TruncMinute
 
 from pricing.models.fields import (
     PRICE_DECIMALS,
@@ -85,7 +87,10 @@ class Arrival(models.Model):
 
     class Meta:
         default_permissions = ()
-        indexes = (models.Index(name="pricing_arrival_time", fields=["arrived_at"]),)
+        indexes = (
+            models.Index(name="pricing_arrival_time", fields=["arrived_at"]),
+            models.Index(TruncMinute("arrived_at", tzinfo=UTC), name="pricing_arrival_minute"),
+        )
 
     def __str__(self) -> str:
         return f"{self.wine_id} at {self.merchant_id}: {self.arrived_at:%Y-%m-%d}"

@@ -135,6 +135,7 @@ class BiggestDrop(models.Model):
 
     class Meta:
         ordering = ("-percent", "wine")
+        indexes = (models.Index(name="pricing_biggestdrop_percent", fields=["percent"]),)
 
     def __str__(self) -> str:
         return f"{self.wine_id}: {self.percent}% less"

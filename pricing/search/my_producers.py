@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from functools import lru_cache
 from uuid import UUID
 
 from pricing import callbacks, text
@@ -62,11 +63,13 @@ class MyProducers:
         return people
 
 
-def _list_spellings(surname: str) -> set[str]:
+@lru_cache(maxsize=MAX_OWNED)
+def _list_spellings(surname: str) -> tuple[str, ...]:
     """Returns how documents may have a name: as written, spelled alike, with a plural s, or as a tag (“DRC”)."""
     spelled = [part.value for part in split_name(surname)]
     written = max(text.words(surname), key=len, default="")
-    return {written, *spelled, *(f"{word}s" for word in spelled), *map(tag, spelled)}
+    spellings = {written, *spelled, *(f"{word}s" for word in spelled), *map(tag, spelled)}
+    return tuple(spellings - {""})
 
 
 def load_producers(user_ids: Sequence[int]) -> MyProducers:

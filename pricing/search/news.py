@@ -6,9 +6,11 @@ its drop. Only wines with a search document count, so no private ones.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
+from itertools import islice
 from typing import NamedTuple
 from uuid import UUID
 
@@ -17,7 +19,8 @@ from pricing.search.my_producers import MyProducers, load_producers
 from pricing.times import WEEK
 
 NEW, REDUCED = "new", "reduced"
-MAX_NAMES = 20_000  # of the wines that are compared with people's producers at once, the first by their order
+MAX_NAMES = 20_000  # wines of each kind that are read at most, the first by their order
+MANY_WORDS = 3_000  # of producers, who have about three each
 
 
 class NewsFilter(NamedTuple):
@@ -27,11 +30,13 @@ class NewsFilter(NamedTuple):
     key: str
 
 
-NEW_IDS = """
-SELECT wine_id FROM pricing_arrival arrival WHERE arrived_at > %(since)s AND NOT EXISTS (
-    SELECT FROM pricing_anyoffer offer LEFT JOIN pricing_arrival own USING (wine_id, merchant_id, terms)
-    WHERE offer.wine_id = arrival.wine_id AND (own.arrived_at > %(since)s) IS NOT TRUE
-)"""
+OLDER_OFFERS = """
+SELECT FROM pricing_anyoffer offer LEFT JOIN pricing_arrival own USING (wine_id, merchant_id, terms)
+WHERE offer.wine_id = arrival.wine_id AND (own.arrived_at > %(since)s) IS NOT TRUE
+"""
+NEW_IDS = f"""
+SELECT wine_id FROM pricing_arrival arrival WHERE arrived_at > %(since)s AND NOT EXISTS ({OLDER_OFFERS})
+"""  # noqa: S608  (constants)
 LARGEST_KEY = 10**8
 FILTERS = {
     # The latest first, by the minute.
@@ -46,28 +51,65 @@ FILTERS = {
         "(SELECT 1000 - (10 * percent)::int FROM pricing_biggestdrop WHERE wine_id = document.wine_id)",
     ),
 }
-ALL_NEWS = " UNION ALL ".join(
-    f"SELECT '{kind}' AS kind, {sql.key} AS key, * FROM pricing_winedocument document WHERE {sql.condition}"  # noqa: S608
-    for kind, sql in FILTERS.items()
+MINUTE = "date_trunc('minute', arrived_at AT TIME ZONE 'UTC')"  # as in the index pricing_arrival_minute
+EARLIER_ARRIVALS = """
+SELECT FROM pricing_arrival WHERE wine_id = arrival.wine_id AND arrived_at > %(since)s
+AND (arrived_at, merchant_id, terms) < (arrival.arrived_at, arrival.merchant_id, arrival.terms)
+"""
+
+
+def _select_first(*, among: str = "true", with_document: str = "true") -> str:
+    """Returns SQL for the first `length` wines of each kind, in the order of FILTERS.
+
+    `among` is a condition on `wine_id`, and `with_document` one on the wine's search document.
+    OFFSET 0 makes Postgres check one wine after the other, in that order, so that it can stop when it has enough.
+    """
+    document = f"""LATERAL (
+        SELECT family_id, rank, place FROM pricing_winedocument
+        WHERE wine_id = news.wine_id AND offers > 0 AND ({with_document}) OFFSET 0
+    ) document"""  # noqa: S608  (constants)
+    return f"""
+    SELECT kind, wine_id, name, producer, family_id FROM (
+        (SELECT '{NEW}' AS kind, -extract(epoch FROM minute) AS key, wine_id, family_id, rank, place FROM (
+            SELECT * FROM (
+                SELECT *, {MINUTE} AS minute FROM pricing_arrival
+                WHERE {MINUTE} >= date_trunc('minute', %(since)s AT TIME ZONE 'UTC') AND {among}
+                ORDER BY minute DESC
+            ) news, {document}
+            ORDER BY minute DESC, rank, place OFFSET 0
+         ) arrival
+         WHERE arrived_at > %(since)s
+           AND NOT EXISTS ({EARLIER_ARRIVALS} OFFSET 0) AND NOT EXISTS ({OLDER_OFFERS} OFFSET 0)
+         ORDER BY minute DESC, rank, place LIMIT %(length)s)
+        UNION ALL
+        (SELECT '{REDUCED}', -percent, wine_id, family_id, rank, place
+         FROM (SELECT * FROM pricing_biggestdrop WHERE {among} ORDER BY percent DESC) news, {document}
+         ORDER BY percent DESC, rank, place LIMIT %(length)s)
+    ) first, LATERAL (SELECT name, producer FROM pricing_wine WHERE id = wine_id OFFSET 0) wine
+    ORDER BY key, rank, place
+    """  # noqa: S608  (constants)
+
+
+FIRST_OF_ALL = _select_first()
+# Few producers have few wines, which the indexes find.
+FIRST_OF_FEW_PRODUCERS = f"""
+WITH candidate AS (
+    SELECT wine_id FROM pricing_winedocument WHERE family_id = ANY (%(families)s::uuid[])
+    UNION ALL
+    SELECT wine_id FROM unnest(%(words)s::text[]) word
+    JOIN pricing_winedocument ON words @@ array_to_tsvector(ARRAY[word])::text::tsquery
 )
-FIRST_OF_FAMILIES = f"""
-SELECT kind, wine_id FROM (
-    SELECT kind, wine_id, row_number() OVER (PARTITION BY kind ORDER BY key, rank, place) AS position FROM (
-        SELECT DISTINCT ON (kind, coalesce(family_id::text, wine_id)) kind, wine_id, key, rank, place
-        FROM ({ALL_NEWS}) news ORDER BY kind, coalesce(family_id::text, wine_id), key, rank, place
-    ) families
-) numbered WHERE position <= %(limit)s ORDER BY position
+{_select_first(among="wine_id = ANY (ARRAY(TABLE candidate))")}
 """  # noqa: S608  (constants)
-# A text query with thousands of alternatives would be slower than looking up each word of the week's wines.
-WITH_WORD_OR_FAMILY = f"""
-SELECT kind, wine_id, name, producer, news.family_id FROM ({ALL_NEWS}) news JOIN pricing_wine wine ON wine.id = wine_id
-WHERE news.family_id IN (SELECT unnest(%(families)s::uuid[]))
-   OR EXISTS (
-       SELECT FROM unnest(tsvector_to_array(news.words)) word
-       WHERE (word IN (SELECT unnest(%(words)s::text[]))) IS TRUE
-   )
-ORDER BY key, rank, place LIMIT %(limit)s
-"""  # noqa: S608  (constants)
+# Many producers soon have enough among the first wines of all. IS TRUE makes Postgres hash their words only once.
+HAS_WORD_OR_FAMILY = """
+family_id IN (TABLE my_family)
+OR EXISTS (SELECT FROM unnest(tsvector_to_array(words)) word WHERE (word IN (TABLE my_word)) IS TRUE)
+"""
+FIRST_OF_MANY_PRODUCERS = f"""
+WITH my_family AS (SELECT unnest(%(families)s::uuid[])), my_word AS (SELECT unnest(%(words)s::text[]))
+{_select_first(with_document=HAS_WORD_OR_FAMILY)}
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,11 +132,17 @@ class _NamedWine(NamedTuple):
 
 
 def list_news(*, limit: int, now: datetime) -> News:
-    """Returns the first wines of each kind, one of each family: 1 query."""
-    news = News()
-    for kind, wine_id in fetch_tuples(FIRST_OF_FAMILIES, {"since": now - WEEK, "limit": limit}):
-        news.of_kind(kind).append(wine_id)
-    return news
+    """Returns the first wines of each kind, one of each family: 1 query, and more if the families are large."""
+    return _find_first(partial(_read_news, now=now), _one_of_each_family, limit=limit)
+
+
+def list_producers_news(producers: MyProducers, *, limit: int, now: datetime) -> News:
+    """Returns these producers' first wines of each kind: 1 query, and more if they have many namesakes."""
+
+    def choose(wines: Iterable[_NamedWine]) -> Iterator[_NamedWine]:
+        return (wine for wine in wines if producers.find_people(wine.name, wine.producer, wine.family_id))
+
+    return _find_first(partial(_read_candidates, producers, now=now), choose, limit=limit)
 
 
 def find_my_news(user_id: int | None, *, now: datetime) -> News:
@@ -106,15 +154,47 @@ def find_peoples_news(user_ids: Sequence[int], *, now: datetime) -> dict[int, Ne
     """Returns the same for the first of these ascending ids, as many as `load_producers` takes: up to 4 queries."""
     producers = load_producers(user_ids)
     news = {user_id: News() for user_id in producers.user_ids}
-    for wine in _list_candidates(producers, now=now):
+    for wine in _read_candidates(producers, MAX_NAMES, now=now):
         for user_id in producers.find_people(wine.name, wine.producer, wine.family_id):
             news[user_id].of_kind(wine.kind).append(wine.id)
     return news
 
 
-def _list_candidates(producers: MyProducers, *, now: datetime) -> list[_NamedWine]:
-    wanted = {"families": producers.family_ids, "words": producers.search_words}
-    if not any(wanted.values()):
+def _find_first(
+    read: Callable[[int], list[_NamedWine]],
+    choose: Callable[[Iterable[_NamedWine]], Iterator[_NamedWine]],
+    *,
+    limit: int,
+) -> News:
+    """Reads more and more wines of each kind, until `limit` of them are chosen or there are no others."""
+    for length in (3 * limit, 30 * limit, MAX_NAMES):
+        wines = read(length)
+        news, needs_more = News(), False
+        for kind in FILTERS:
+            of_kind = [wine for wine in wines if wine.kind == kind]
+            chosen = [wine.id for wine in islice(choose(of_kind), limit)]
+            news.of_kind(kind).extend(chosen)
+            needs_more |= len(chosen) < limit and len(of_kind) == length
+        if not needs_more:
+            break
+    return news
+
+
+def _one_of_each_family(wines: Iterable[_NamedWine]) -> Iterator[_NamedWine]:
+    first: dict[UUID | str, _NamedWine] = {}
+    for wine in wines:
+        first.setdefault(wine.family_id or wine.id, wine)
+    return iter(first.values())
+
+
+def _read_news(length: int, *, now: datetime) -> list[_NamedWine]:
+    return [_NamedWine(*row) for row in fetch_tuples(FIRST_OF_ALL, {"since": now - WEEK, "length": length})]
+
+
+def _read_candidates(producers: MyProducers, length: int, *, now: datetime) -> list[_NamedWine]:
+    families, words = producers.family_ids, producers.search_words
+    if not families and not words:
         return []
-    values = wanted | {"since": now - WEEK, "limit": MAX_NAMES}
-    return [_NamedWine(*row) for row in fetch_tuples(WITH_WORD_OR_FAMILY, values)]
+    statement = FIRST_OF_MANY_PRODUCERS if len(words) >= MANY_WORDS else FIRST_OF_FEW_PRODUCERS
+    values = {"families": families, "words": words, "since": now - WEEK, "length": length}
+    return [_NamedWine(*row) for row in fetch_tuples(statement, values)]

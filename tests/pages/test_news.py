@@ -7,15 +7,22 @@ from uuid import uuid4
 import pytest
 from django.utils import timezone
 
-from pricing.models import Merchant, Offer
-from pricing.search import pages
+from pricing.models import Arrival, Merchant, Offer
+from pricing.search import news, pages
 from tests.cast import alert, merchant, person, wine
 from tests.cellars.cast import bottle, cellar
 from tests.cellars.household.cast import member
-from tests.pages.cellar import arrived, asked, offered, project, refresh_price_drops
+from tests.pages.cellar import arrived, asked, days_ago, offered, project, refresh_price_drops
 from tests.pages.html import Page
+from winecellar.web import views
 
 pytestmark = pytest.mark.django_db
+
+
+@pytest.fixture(params=["few producers", "many producers"])
+def either_statement(request, monkeypatch):
+    if request.param == "many producers":
+        monkeypatch.setattr(news, "MANY_WORDS", 0)
 
 
 def titled(number, name, **facts):
@@ -106,6 +113,7 @@ def test_my_producers_come_first_on_pages_that_lose_no_wine(as_alice, monkeypatc
         ("Taylor’s", "Taylors Vintage Port"),
     ],
 )
+@pytest.mark.usefixtures("either_statement")
 def test_my_producer_is_found_in_a_shops_spelling(as_alice, producer, title):
     new(1, title, days=2)
     new(2, "Talbot")
@@ -114,6 +122,7 @@ def test_my_producer_is_found_in_a_shops_spelling(as_alice, producer, title):
     assert listed(as_alice, "/wines?only=new") == [1, 2]
 
 
+@pytest.mark.usefixtures("either_statement")
 def test_another_vintage_of_my_wine_counts_although_it_names_no_producer(as_alice):
     family_id = uuid4()
     new(1, "Sassicaia", days=2, family_id=family_id)
@@ -160,3 +169,54 @@ def test_the_home_page_leaves_out_new_wines_that_i_cannot_buy(as_alice):
     update()
     bottle()
     assert listed(as_alice, "/") == [1]
+
+
+@pytest.mark.slow
+def test_the_first_news_is_in_the_order_of_the_search(stranger):
+    for number, name in enumerate(["Talbot", "Palmer", "Montrose", "Gloria"]):
+        new(number, name)
+        reduced(10 + number, name, "80")
+    minute = days_ago(2).replace(second=0)
+    for number in range(4):
+        Arrival.objects.filter(wine=f"wn_{number}").update(arrived_at=minute.replace(second=50 - number))
+    arrived("40", days=1, by=merchant("083", "La Cave"), of=new(4, "Arrived twice", days=3))
+    update()
+    assert listed(stranger, "/wines?only=new") == [3, 2, 1, 0, 4]
+    assert listed(stranger, "/wines?only=reduced") == [13, 12, 11, 10]
+    assert news.list_news(limit=1, now=timezone.now()) == news.News(["wn_3"], ["wn_13"])
+    assert news.list_news(limit=9, now=timezone.now()).new == ["wn_3", "wn_2", "wn_1", "wn_0", "wn_4"]
+
+
+@pytest.mark.slow
+def test_a_large_family_hides_no_other_news():
+    family_id = uuid4()
+    for number in range(7):
+        reduced(number, "Talbot", str(50 + number), vintage=2000 + number, family_id=family_id)
+    reduced(7, "Gloria", "90")
+    update()
+    assert news.list_news(limit=2, now=timezone.now()).reduced == ["wn_0", "wn_7"]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("either_statement")
+def test_namesakes_do_not_hide_my_producer(as_alice, monkeypatch):
+    monkeypatch.setattr(views, "CANDIDATES", 1)
+    for number in range(4):
+        new(number, "Bourgogne Marc Rousseau", days=1 + number, vintage=2000 + number)
+    new(4, "Chambertin Armand Rousseau", days=6)
+    update()
+    bottle(name="Clos de la Roche", producer="Armand Rousseau")
+    assert listed(as_alice, "/") == [4, 0]
+
+
+@pytest.mark.slow
+def test_a_wine_beyond_the_first_of_my_producers_is_marked_too(as_alice, monkeypatch):
+    monkeypatch.setattr(views, "CANDIDATES", 2)
+    family_id = uuid4()
+    for number in range(2):
+        new(number, "Chablis Valmur Raveneau", days=1 + number, vintage=2000 + number, family_id=family_id)
+    new(2, "Chablis Butteaux Raveneau", days=3)
+    update()
+    bottle(name="Les Clos", producer="Raveneau")
+    assert listed(as_alice, "/") == [0, 2]
+    assert Page(as_alice.get("/").content.decode()).words.count("My producer") == 2

@@ -7,9 +7,11 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from pricing.currencies.display_currency import shown_to
 from pricing.history import price_drops
-from pricing.models import Availability, BiggestDrop, Offer, Wine
+from pricing.models import Availability, BiggestDrop, Merchant, Offer, Wine
 from pricing.search.news import list_news
+from pricing.shopper import Shopper
 from tests.cast import merchant, wine
 from tests.pages.cellar import arrived, asked, came_back, days_ago, offered, project, refresh_price_drops
 from winecellar.schedule import SCHEDULE
@@ -156,3 +158,36 @@ def test_the_biggest_drops_among_some_wines_come_first_in_two_queries(django_ass
             ["wn_0", "wn_1", "wn_2", "wn_3"], earlier=timezone.now() - timedelta(days=7), limit=2
         )
     assert [(drop.wine_id, drop.percent) for drop in drops] == [("wn_1", 20), ("wn_0", 10)]
+
+
+def find_biggest(reader: Shopper) -> str:
+    with shown_to(lambda: reader):
+        (drop,) = price_drops.biggest_drops(Wine.objects.values_list("pk", flat=True), earlier=days_ago(7), limit=1)
+    return drop.wine_id
+
+
+def test_a_sale_on_all_my_wines_needs_no_further_batch(django_assert_num_queries: CountQueries) -> None:
+    for number in range(6):
+        fell(str(number), "100", "80")
+    with django_assert_num_queries(1 + 2):
+        assert find_biggest(Shopper()) == "wn_0"
+
+
+@pytest.mark.slow
+def test_a_sale_that_is_not_delivered_to_me_hides_no_drop_of_mine() -> None:
+    abroad = merchant("083", "Abroad")
+    Merchant.objects.filter(pk=abroad.pk).update(delivers_to=["US"])
+    for number in map(str, range(6)):
+        fell(number, "100", "98")
+        asked("100", days=20, by=abroad, of=wine(number))
+        offered("50", days=2, by=abroad, of=wine(number))
+    fell("6", "100", "97")
+    assert find_biggest(Shopper(country="US")) == "wn_0"
+    assert find_biggest(Shopper(country="DE")) == "wn_6"
+
+
+def test_a_cheap_arrival_beats_a_sale() -> None:
+    for number in range(6):
+        fell(str(number), "100", "80")
+    arrived("50", days=1, by=merchant("083", "Cheap"), of=wine("5"))
+    assert find_biggest(Shopper()) == "wn_5"

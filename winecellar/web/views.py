@@ -28,7 +28,8 @@ from pricing.feeds.credentials import has_merchant_with_credentials
 from pricing.history.price_drops import MIN_PERCENT, DropFinder, WinePriceDrop, biggest_drops
 from pricing.models import IN_CATALOGUE, AnyOffer, Wine
 from pricing.pictures.selectors import find_pictures
-from pricing.search.news import News, find_my_news, list_news
+from pricing.search.my_producers import MyProducers, load_producers
+from pricing.search.news import list_news, list_producers_news
 from pricing.search.query import Query, find
 from pricing.selectors import ListedWine, list_wines
 from winecellar.cellars.bottles.bottle_list import HeldBottles
@@ -84,17 +85,21 @@ class Home:
 @require_safe
 def home(request: HttpRequest) -> HttpResponse:
     now = timezone.now()
+    news = list_news(limit=CANDIDATES, now=now)
     own, since, my_wine_ids = None, None, []
+    producers = MyProducers([])
     if request.user.is_authenticated:
         assert request.user.pk is not None
         own = read_home(request.user.pk, now=now)
         since = _start_of_long_absence(last_visit(request, now), now)
         my_wine_ids = _list_my_wine_ids(request.user.pk)
-    news = list_news(limit=CANDIDATES, now=now)
-    my_news = find_my_news(request.user.pk, now=now) if news.new or news.reduced else News()
+        if news.new or news.reduced:
+            producers = load_producers([request.user.pk])
+    my_news = list_producers_news(producers, limit=CANDIDATES, now=now)
     drops = list_drops(my_wine_ids, my_news.reduced, news.reduced, since=since or now - WEEK, now=now)
-    new_wines = _list_new_wines([*my_news.new[:CANDIDATES], *news.new], now=now)
+    new_wines = _list_new_wines([*my_news.new, *news.new], now=now)
     shown = [*(row.wine for row in drops), *(row.wine for row in new_wines)]
+    of_my_producers = [wine.pk for wine in shown if producers.find_people(wine.name, wine.producer, wine.family_id)]
     has_bottles = bool(own and own.worth and own.worth.bottles)
     is_full = has_bottles or len(shown) >= DROPS_SHOWN
     wines = [] if is_full else _list_first_wines(besides=shown, now=now)
@@ -105,7 +110,7 @@ def home(request: HttpRequest) -> HttpResponse:
         "since": since,
         "has_reduced_wines": bool(news.reduced),
         "new_wines": new_wines,
-        "of_my_producers": {*my_news.new, *my_news.reduced},
+        "of_my_producers": {*of_my_producers, *my_news.new, *my_news.reduced},
         "wines": wines,
         "pictures": find_pictures([*met_ids, *(wine.pk for wine in shown), *(row.wine.pk for row in wines)]),
         "needs_first_shop": request.user.is_superuser and not AnyOffer.objects.exists(),
@@ -150,7 +155,7 @@ def list_drops(
     wines = Wine.objects.in_bulk([drop.wine_id for drop in my_drops])
     drops = [HomeDrop(wines[drop.wine_id], drop, is_mine=True) for drop in my_drops if drop.wine_id in wines]
     shown = {_family_of(row.wine) for row in drops}
-    for wine, drop in _list_weeks_drops(of_my_producers[:CANDIDATES], of_all, now=now):
+    for wine, drop in _list_weeks_drops(of_my_producers, of_all, now=now):
         if _family_of(wine) not in shown:
             shown.add(_family_of(wine))
             drops.append(HomeDrop(wine, drop, is_mine=wine.pk in my_wine_ids))
