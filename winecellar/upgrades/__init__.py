@@ -1,6 +1,7 @@
 """Converts the data that earlier releases have stored, where that is too much work for a migration.
 
-Each release whose data needs it has a package here. Those may import everything, and only the schedule imports them.
+Each release whose data needs it has a package here, and rematching/ is for every change of the matcher. They may
+import everything, and only the schedule imports them.
 
 A conversion is a scheduled job that runs until it has completed. It finds what is left in the data itself and commits
 in chunks, so it resumes after a crash. After each `migrate` and each start of a scheduler it looks once more: a
@@ -12,9 +13,11 @@ from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
 from pricing.search import index as search_index
-from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
-from winecellar.upgrades.from_0_2 import matches, personal_links, private_names
+from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions, terms
+from winecellar.upgrades.from_0_2 import personal_links, private_names
 from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches
+from winecellar.upgrades.rematching.steps import match_again
+from winecellar.upgrades.rematching.wine_keys import renew_keys
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -22,8 +25,9 @@ def conversion(name: str, convert: Callable[[Run], None]) -> Job:
 
 
 def match_listings(run: Run) -> None:
-    listings.match_listings(run)
-    matches.match_again(run)
+    renew_keys(run, prepare=terms.correct_wines)
+    listings.match_waiting(run)
+    match_again(run)
 
 
 CONVERSIONS = [

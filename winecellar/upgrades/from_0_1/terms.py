@@ -7,36 +7,44 @@ The wine's offers and history get the terms. Then it is merged into the real win
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from dataclasses import replace
 from datetime import datetime
 
 from alerts.models import Alert
+from jobs.lib import database
+from jobs.scheduler.job import Run
 from pricing.corrections import rules, services
 from pricing.corrections.offers import list_offers
 from pricing.corrections.transfer import publish_corrected
-from pricing.history import moved_prices
-from pricing.listings import identify, state, wine_store
+from pricing.listings import identify, wine_store
 from pricing.listings.known_wines import KnownWines
-from pricing.models import AnyOffer, HeldPrice, Listing, Wine
-from pricing.models.offers import NEXT_OFFER_ID
+from pricing.models import Wine
 from pricing.names import matching
-from pricing.names.listed import MatchedBy, with_terms_of_title
+from pricing.names.listed import MatchedBy
 from pricing.names.matching import KnownWine, SoughtWine
 from pricing.names.stated_terms import NO_TERMS, split_title
-from pricing.terms import PLAIN, Terms
+from pricing.terms import Terms
+from winecellar.upgrades.rematching.terms import give_terms_of_titles
 
 _LAST_WORD = re.compile(r" (?=\S+$)")
 
 
-def find_wines(wine_ids: Collection[str]) -> list[Wine]:
+def correct_wines(run: Run, wine_ids: Collection[str]) -> None:
+    known = KnownWines()
+    for wine in _find_wines(wine_ids):
+        with run.fenced():
+            _correct(wine, known, database.now())
+
+
+def _find_wines(wine_ids: Collection[str]) -> list[Wine]:
     """Returns those of the wines that never had keys, and whose names have terms."""
     old = Wine.objects.filter(pk__any_of=wine_ids, keys_version=0, retired_at=None).order_by("created_at", "pk")
     return [wine for wine in old if _bare_name(wine.name) != wine.name]
 
 
-def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
-    """Corrects one of the results of `find_wines`, in the caller's transaction. Raises CorrectionError if it is busy.
+def _correct(wine: Wine, known: KnownWines, now: datetime) -> None:
+    """Corrects a result of `_find_wines`, in the caller's transaction. Raises CorrectionError if it is busy.
 
     Keep `known` for the following wines.
     """
@@ -58,16 +66,6 @@ def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
     wine.save(update_fields=["name"])
     publish_corrected(wine, wine, merged=False, now=now)
     known.by_id.pop(wine.pk, None)  # so that it is loaded with its new name
-
-
-def give_terms_of_titles(wine: Wine, listings: Sequence[Listing]) -> None:
-    """Gives a locked wine's listings the terms in their titles, and their shops' offers and history too."""
-    for listing in listings:
-        listed = with_terms_of_title(state.listing_details(listing))
-        listing.terms, listing.tax = listed.terms.key, listed.tax
-    state.save(listings)
-    for merchant_id in {listing.merchant_id for listing in listings}:
-        _give_terms(wine, [listing for listing in listings if listing.merchant_id == merchant_id])
 
 
 def _bare_name(name: str) -> str:
@@ -96,26 +94,3 @@ def _find_real_wine(wine: Wine, name: str, known: KnownWines) -> KnownWine | Non
     others = (each for each in known.near(sought.description) if _bare_name(each.facts.name) == each.facts.name)
     real = matching.find_wine(sought, others).wine
     return real if real and not real.is_retired and not rules.find_obstacle(wine, real) else None
-
-
-def _give_terms(wine: Wine, listings: Sequence[Listing]) -> None:
-    """Gives a shop's plain offer, held prices and history the terms of its listings.
-
-    If those differ, the cheapest listing's count, since the prices were those of the cheapest.
-    """
-    listing = min(listings, key=lambda each: (each.price is None, each.price))
-    merchant, terms = listing.merchant, listing.terms
-    plain = AnyOffer.objects.filter(wine=wine, merchant=merchant, terms=PLAIN)
-    if terms == PLAIN:
-        if listing.tax:
-            plain.update(tax=listing.tax)
-        return
-    events = [
-        each for each in moved_prices.find_events(wine.pk) if (each.merchant_id, each.terms) == (merchant.pk, PLAIN)
-    ]
-    moved_prices.set_terms([each.event_id for each in events], wine_id=wine.pk, terms=terms)
-    HeldPrice.objects.filter(wine=wine, merchant=merchant, terms=PLAIN).update(terms=terms, tax=listing.tax)
-    # An import may have been here first, and published the offer on its terms.
-    if not AnyOffer.objects.filter(wine=wine, merchant=merchant, terms=terms).exists():
-        plain.update(terms=terms, tax=listing.tax, id_in_partition=NEXT_OFFER_ID)
-    plain.delete()

@@ -21,9 +21,9 @@ from pricing.names.new_wines import WineProfile
 from pricing.names.stated_terms import NO_TERMS, split_title
 from pricing.terms import PLAIN, Terms
 from pricing.text import fold
-from winecellar.upgrades.from_0_1.terms import give_terms_of_titles
-from winecellar.upgrades.from_0_2.matches.moves import move_away
-from winecellar.upgrades.from_0_2.matches.stored_wines import StoredWine, load_stored_wines
+from winecellar.upgrades.rematching.moves import move_away
+from winecellar.upgrades.rematching.stored_wines import StoredWine, load_stored_wines
+from winecellar.upgrades.rematching.terms import give_terms_of_titles
 
 
 def is_read_differently(stored: StoredWine) -> bool:

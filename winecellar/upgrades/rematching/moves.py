@@ -16,7 +16,7 @@ from pricing.listings.state import describe_stored
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine
 from pricing.names.matching import Description, KnownWine, SoughtWine, find_wine
 from pricing.text import fold
-from winecellar.upgrades.from_0_2.matches.stored_wines import StoredWine, load_stored_wines
+from winecellar.upgrades.rematching.stored_wines import StoredWine, load_stored_wines
 
 
 def find_mismatched(wine_ids: Collection[str]) -> list[str]:

@@ -15,8 +15,8 @@ from jobs.scheduler.job import Run
 from pricing.listings.wines import describe
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.names import keys
-from winecellar.upgrades.from_0_2.matches import moves, titles
-from winecellar.upgrades.from_0_2.matches.stored_wines import load_stored_wines
+from winecellar.upgrades.rematching import moves, titles
+from winecellar.upgrades.rematching.stored_wines import load_stored_wines
 
 WINES_PER_CHUNK = 200
 
