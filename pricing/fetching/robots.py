@@ -4,22 +4,19 @@ from __future__ import annotations
 
 import codecs
 import re
+from datetime import timedelta
 from functools import lru_cache
 
 from django.conf import settings
+from django.db.models.functions import Now
 from protego import Protego
 
-from jobs.lib.database import execute, fetch_tuples
+from pricing.models import FetchHost
 
 MAX_ROBOTS_BYTES = 512_000  # 500 KiB, the minimum that crawlers must read; the rest is ignored
 LONGEST_CRAWL_DELAY = 86_400.0  # seconds
+KEPT_FOR = timedelta(days=1)
 _USER_AGENT = re.compile(r"^[ \t]*user-agent[ \t]*:[ \t]*([a-z_-]+).*", re.IGNORECASE | re.MULTILINE)
-FIND_ROBOTS = "SELECT robots FROM pricing_fetchhost WHERE host = %s AND robots_at > now() - interval '1 day'"
-SAVE_ROBOTS = """
-INSERT INTO pricing_fetchhost (host, free_at, next_start_at, failures, robots, robots_at)
-VALUES (%(host)s, now(), now(), 0, %(robots)s, now())
-ON CONFLICT (host) DO UPDATE SET robots = excluded.robots, robots_at = excluded.robots_at
-"""
 
 
 class Robots:
@@ -50,9 +47,15 @@ def decode_robots(body: bytes) -> str:
 
 def find_robots(host: str) -> str | None:
     """Returns the host's cached robots.txt, or None if it has to be downloaded."""
-    rows = fetch_tuples(FIND_ROBOTS, [host])
-    return rows[0][0] if rows else None
+    recent = FetchHost.objects.filter(host=host, robots_at__gt=Now() - KEPT_FOR)
+    return recent.values_list("robots", flat=True).first()
 
 
 def save_robots(host: str, text: str) -> None:
-    execute(SAVE_ROBOTS, {"host": host, "robots": text})
+    """Leaves the pace of a known host alone, which other workers may be changing."""
+    FetchHost.objects.bulk_create(
+        [FetchHost(host=host, free_at=Now(), next_start_at=Now(), failures=0, robots=text, robots_at=Now())],
+        update_conflicts=True,
+        unique_fields=["host"],
+        update_fields=["robots", "robots_at"],
+    )

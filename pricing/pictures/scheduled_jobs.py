@@ -7,14 +7,17 @@ from collections.abc import Mapping
 from typing import Any
 
 from django.conf import settings
+from django.db.models import Exists, OuterRef
+from django.db.models.functions import Now
 
-from jobs.lib.database import execute, fetch_all, fetch_value
+from jobs.lib.database import fetch_all, fetch_value
 from jobs.messages import NewMessage
 from jobs.models import JobRun
 from jobs.outbox import publish
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.events import FETCH_PICTURE, NO_ATTRIBUTES
+from pricing.models import FetchHost, Picture, WinePicture
 
 WINES_AT_ONCE = 5_000  # wines checked per transaction
 CHUNKS = 20  # a run takes a second or two, and a million wines are all checked within an hour
@@ -63,25 +66,7 @@ ON CONFLICT (wine_id) DO UPDATE SET
     last_modified = excluded.last_modified
 RETURNING wine_id, url, lower(split_part(url, '/', 3)) AS host
 """
-MARK_UNUSED = """
-UPDATE pricing_picture SET unused_since = now() WHERE hash IN (
-    SELECT hash FROM pricing_picture p
-    WHERE unused_since IS NULL AND NOT EXISTS (SELECT FROM pricing_winepicture w WHERE w.picture_id = p.hash) LIMIT %s)
-"""
-# The locks keep wines from getting these pictures now. A wine may have got one since it was marked, so the next
-# statements look again.
-LOCK_OLD = """
-SELECT hash FROM pricing_picture WHERE unused_since < now() - %s ORDER BY unused_since LIMIT %s FOR UPDATE SKIP LOCKED
-"""
-KEEP_USED = """
-UPDATE pricing_picture p SET unused_since = NULL
-WHERE hash = ANY(%s) AND EXISTS (SELECT FROM pricing_winepicture w WHERE w.picture_id = p.hash)
-"""
-DELETE_OLD = "DELETE FROM pricing_picture WHERE hash = ANY(%s) AND unused_since IS NOT NULL"
-DELETE_HOSTS = """
-DELETE FROM pricing_fetchhost WHERE host IN (
-    SELECT host FROM pricing_fetchhost WHERE free_at < now() - %s LIMIT %s FOR UPDATE SKIP LOCKED)
-"""
+IS_USED = Exists(WinePicture.objects.filter(picture=OuterRef("pk")))
 
 
 def queue_due_pictures(run: Run) -> None:
@@ -123,19 +108,21 @@ def delete_unused_pictures(run: Run) -> None:
     chunks = Chunks(run)
     chunks.repeat(_mark_unused, of="pictures found unused")
     chunks.repeat(_delete_old, of="pictures removed")
-    chunks.repeat(_delete_hosts, of="hosts removed")
+    idle_hosts = FetchHost.objects.filter(free_at__lt=Now() - settings.PICTURE_RETENTION)
+    chunks.delete(idle_hosts.select_for_update(skip_locked=True), of="hosts removed", at_once=ROWS_AT_ONCE)
 
 
 def _mark_unused() -> int:
-    return execute(MARK_UNUSED, [ROWS_AT_ONCE])
+    unused = Picture.objects.filter(~IS_USED, unused_since=None)
+    return Picture.objects.filter(pk__in=unused.values("pk")[:ROWS_AT_ONCE]).update(unused_since=Now())
 
 
 def _delete_old() -> int:
-    hashes = [row.hash for row in fetch_all(LOCK_OLD, [settings.PICTURE_RETENTION, PICTURES_AT_ONCE])]
-    execute(KEEP_USED, [hashes])
-    execute(DELETE_OLD, [hashes])
+    old = Picture.objects.filter(unused_since__lt=Now() - settings.PICTURE_RETENTION).order_by("unused_since")
+    # The locks keep wines from getting these pictures now. A wine may have got one since it was marked, so the next
+    # statements look again.
+    hashes = list(old.select_for_update(skip_locked=True).values_list("pk", flat=True)[:PICTURES_AT_ONCE])
+    locked = Picture.objects.filter(pk__in=hashes)
+    locked.filter(IS_USED).update(unused_since=None)
+    locked.exclude(unused_since=None).only("pk").delete()  # Django would load the files too
     return len(hashes)
-
-
-def _delete_hosts() -> int:
-    return execute(DELETE_HOSTS, [settings.PICTURE_RETENTION, ROWS_AT_ONCE])

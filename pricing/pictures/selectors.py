@@ -6,21 +6,15 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from django.conf import settings
-from django.db import router
 from django.templatetags.static import static
 from django.urls import reverse
 
-from jobs.lib.database import fetch_tuples
 from pricing.models import Wine, WinePicture
 from pricing.pictures.convert import SMALL
 from pricing.pictures.drawing import draw_bottle
 
 SMALL_FILE, LARGE_FILE, EMAIL_FILE = "small.webp", "large.webp", "small.jpg"
 FILES = {SMALL_FILE: "small", LARGE_FILE: "large", EMAIL_FILE: "email"}  # the fields of models.Picture
-FIND_PICTURES = """
-SELECT wine_id, hash, width, height FROM pricing_winepicture JOIN pricing_picture ON hash = picture_id
-WHERE wine_id = ANY(%s)
-"""
 PIXEL_RATIO = 2  # pixels of the file for each pixel of the page
 
 
@@ -39,9 +33,9 @@ class BottlePicture:
 
 def find_pictures(wine_ids: Iterable[str]) -> dict[str, BottlePicture]:
     """Returns the pictures of those wines that have one: 1 query, or none without wines."""
-    wanted = list(wine_ids)
-    rows = fetch_tuples(FIND_PICTURES, [wanted], using=router.db_for_read(WinePicture)) if wanted else []
-    return {wine_id: BottlePicture(*values) for wine_id, *values in rows}
+    shown = WinePicture.objects.filter(wine__in=list(wine_ids), picture__isnull=False)
+    rows = shown.values_list("wine_id", "picture__hash", "picture__width", "picture__height")
+    return {wine_id: BottlePicture(picture_hash, width, height) for wine_id, picture_hash, width, height in rows}
 
 
 def email_picture_url(wine: Wine, picture: BottlePicture | None) -> str:

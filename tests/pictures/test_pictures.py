@@ -5,13 +5,16 @@ from decimal import Decimal
 from io import StringIO
 from typing import Any
 
+import psycopg
 import pytest
 from django.core.management import call_command
+from django.db import connection
 from django.test import Client
 from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.testing import run_pending
+from pricing.fetching.robots import find_robots, save_robots
 from pricing.models import FetchHost, Merchant, Offer, Picture, Wine, WinePicture
 from pricing.offers.services import record_observations
 from pricing.pictures import scheduled_jobs
@@ -264,3 +267,28 @@ def test_a_picture_that_a_wine_has_again_is_kept(shop: Shop, settings: Any) -> N
     Picture.objects.update(unused_since=timezone.now() - timedelta(days=400))
     run_job("unused-pictures")
     assert Picture.objects.get().unused_since is None
+
+
+@pytest.mark.slow
+def test_old_pictures_and_hosts_stay_while_a_download_has_locked_them() -> None:
+    long_ago = timezone.now() - timedelta(days=400)
+    for name, since in {"old": long_ago, "locked": long_ago, "recent": timezone.now()}.items():
+        Picture.objects.create(hash=name, width=1, height=1, unused_since=since)
+        FetchHost.objects.create(host=name, free_at=since, next_start_at=since, failures=0)
+    with psycopg.connect(**connection.get_connection_params()) as download:
+        download.execute("SELECT FROM pricing_picture WHERE hash = 'locked' FOR KEY SHARE")
+        download.execute("SELECT FROM pricing_fetchhost WHERE host = 'locked' FOR UPDATE")
+        run_job("unused-pictures")
+    assert set(Picture.objects.values_list("pk", flat=True)) == {"locked", "recent"}
+    assert set(FetchHost.objects.values_list("pk", flat=True)) == {"locked", "recent"}
+
+
+def test_robots_txt_is_kept_for_a_day_and_renewing_it_keeps_the_hosts_pause() -> None:
+    save_robots("shop.example", "")
+    assert (find_robots("shop.example"), find_robots("other.example")) == ("", None)
+    later = timezone.now() + timedelta(hours=1)
+    FetchHost.objects.update(free_at=later, failures=3, robots_at=timezone.now() - timedelta(hours=25))
+    assert find_robots("shop.example") is None
+    save_robots("shop.example", "Disallow: /")
+    assert find_robots("shop.example") == "Disallow: /"
+    assert FetchHost.objects.values_list("free_at", "failures").get() == (later, 3)
