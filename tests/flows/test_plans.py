@@ -39,7 +39,6 @@ STATEMENTS = {
     "lock the stock": transitions.LOCK_STOCK,
     "write": transitions.SAVE,
     "ask": payments_handler.RECORD_REQUESTS,
-    "tell": emails.READ_QUEUED,
     "lock of mails": emails.LOCK_PURCHASES,
     "settle": emails.SAVE_STATES,
     "still waiting": emails.READ_UNFINISHED,

@@ -14,10 +14,12 @@ from typing import Any
 
 from django.conf import settings
 from django.core.mail import EmailMultiAlternatives
+from django.db.models import Case, F, OuterRef, Subquery, Sum, When
 from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
 
+from alerts.eligibility import with_owner
 from jobs.email.assembly import assemble_email
 from jobs.email.message_ids import stable_message_id
 from jobs.email.transport import REFUSED, SENT
@@ -27,7 +29,7 @@ from jobs.messages import Message
 from pricing.regions.formats import choose_region, written_for
 from security.signed_links import LinkSigner
 from winecellar.purchases import labels
-from winecellar.purchases.models import Purchase, PurchaseMail, order_url
+from winecellar.purchases.models import Money, Purchase, PurchaseMail, order_url
 from winecellar.purchases.state_machine import CHARGE, RESERVES, SOLD, DisputeState, Event, PurchaseState
 from winecellar.purchases.transitions import StepResult, apply, lock_statement, pause_seller, read_rows
 from winecellar.templatetags.cellar import bottle_count, in_money
@@ -54,26 +56,6 @@ TRUE_IN_DISPUTE = {Kind.HELD: DisputeState.OPEN, Kind.RESUMED: DisputeState.NONE
 TO_MERCHANT = (Kind.SOLD, Kind.CANCELED, Kind.HELD, Kind.RESUMED, Kind.CHARGEBACK, Kind.REPAID)
 # Signs the link in the merchant's email. It has no timestamp, so that each attempt has the same bytes.
 SIGNER = LinkSigner("purchases.shipping")
-READ_QUEUED = """
-SELECT email.id, email.kind, purchase.id, purchase.reference, purchase.state, purchase.merchant_name,
-    purchase.wine_name, purchase.quantity, purchase.unit_price, purchase.amount, purchase.currency, purchase.card_label,
-    coalesce(buyer.email, ''), coalesce(seller.orders_to, ''),
-    coalesce(buyer.email, purchase.buyer_email), purchase.shipping, purchase.ship_to,
-    purchase.tracking, email.nonce, purchase.reason, purchase.dispute,
-    purchase.seller_account <> '', purchase.commission,
-    CASE WHEN email.kind = 'credited' THEN (
-        SELECT sum(CASE kind WHEN 'refund' THEN amount ELSE -amount END) FROM purchases_money
-        WHERE purchase_id = purchase.id AND kind IN ('refund', 'returned')
-    ) END,
-    coalesce(buyer.region, ''), coalesce(buyer.time_zone, ''), coalesce(buyer.country, ''),
-    purchase.product_id, purchase.product_title, coalesce(purchase.shipped_at, purchase.arrived_at) IS NOT NULL
-FROM purchases_purchasemail email
-JOIN purchases_purchase purchase ON purchase.id = email.purchase_id
-JOIN purchases_stockitem item ON item.id = purchase.item_id
-LEFT JOIN purchases_seller seller ON seller.merchant_id = item.merchant_id
-LEFT JOIN accounts_user buyer ON buyer.id = purchase.buyer_id
-WHERE email.id = ANY(%s) AND email.state = 'queued'
-"""
 # Locks the purchases first, as all writers do. So of two workers that finish a purchase's last two emails at the same
 # time, the second one sees the first one's.
 LOCK_PURCHASES = lock_statement(Purchase, "ARRAY(SELECT purchase_id FROM purchases_purchasemail WHERE id = ANY(%s))")
@@ -118,8 +100,6 @@ class PurchaseEmail:
     commission: Decimal = Decimal(0)
     refunded: Decimal | None = None
     buyer_region: str = ""
-    buyer_zone: str = ""
-    buyer_country: str = ""
     product_id: str = ""
     product_title: str = ""
     is_shipped: bool = False
@@ -146,10 +126,55 @@ def check(message: Message) -> None:
 def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     """Returns the email for each command; None if it was already sent, is no longer true, or has no recipient."""
     ids = [message.number("purchase_mail_id") for message in messages]
-    with pipelined(), by_index():
-        cursor = run(READ_QUEUED, [ids])
-    emails = {row[0]: PurchaseEmail(*row) for row in cursor.fetchall()}
+    emails = _load_queued(ids)
     return [compose(emails[pk]) if pk in emails else None for pk in ids]
+
+
+def _load_queued(ids: Sequence[int]) -> dict[int, PurchaseEmail]:
+    """Makes 1 query, so that a purchase's state and its refunds are of the same moment."""
+    refunds = Money.objects.filter(purchase=OuterRef("purchase"), kind__in=[Money.Kind.REFUND, Money.Kind.RETURNED])
+    paid_back = Case(When(kind=Money.Kind.REFUND, then="amount"), default=-F("amount"))
+    queued = PurchaseMail.objects.filter(pk__in=ids, state=PurchaseMail.State.QUEUED)
+    mails = with_owner(queued, "purchase__buyer").annotate(
+        orders_to=F("purchase__item__merchant__seller__orders_to"),
+        refunded=Subquery(refunds.values("purchase").annotate(total=Sum(paid_back)).values("total")),
+    )
+    return {mail.pk: _describe(mail, merchant_email=mail.orders_to or "", refunded=mail.refunded) for mail in mails}
+
+
+def _describe(mail: PurchaseMail, *, merchant_email: str, refunded: Decimal | None) -> PurchaseEmail:
+    purchase = mail.purchase
+    buyer = purchase.buyer
+    return PurchaseEmail(
+        id=mail.pk,
+        kind=mail.kind,
+        nonce=mail.nonce,
+        purchase_id=purchase.pk,
+        reference=purchase.reference,
+        state=purchase.state,
+        reason=purchase.reason,
+        dispute=purchase.dispute,
+        merchant_name=purchase.merchant_name,
+        wine_name=purchase.wine_name,
+        product_id=purchase.product_id,
+        product_title=purchase.product_title,
+        quantity=purchase.quantity,
+        unit_price=purchase.unit_price,
+        shipping=purchase.shipping,
+        amount=purchase.amount,
+        commission=purchase.commission,
+        currency=purchase.currency,
+        card_label=purchase.card_label,
+        ship_to=purchase.ship_to,
+        tracking=purchase.tracking,
+        is_shipped=purchase.is_shipped,
+        is_transferred=bool(purchase.seller_account),
+        refunded=refunded if mail.kind == Kind.CREDITED else None,
+        merchant_email=merchant_email,
+        buyer_email=buyer.email if buyer else "",
+        buyer_contact=buyer.email if buyer else purchase.buyer_email,
+        buyer_region=choose_region(buyer.region, buyer.time_zone, buyer.country) if buyer else "",
+    )
 
 
 def record(results: Sequence[tuple[Message, str | None]]) -> None:
@@ -179,7 +204,7 @@ def compose(email: PurchaseEmail) -> EmailMultiAlternatives | None:
     to = email.merchant_email if kind in TO_MERCHANT else email.buyer_email
     if not to or not email.is_true:
         return None
-    region = "" if kind in TO_MERCHANT else choose_region(email.buyer_region, email.buyer_zone, email.buyer_country)
+    region = "" if kind in TO_MERCHANT else email.buyer_region
     with written_for(region):
         return _compose(email, kind, to)
 
