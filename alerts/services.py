@@ -34,7 +34,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, Wine
 from pricing.money import CENT
 from pricing.offers.selectors import load_offers
-from pricing.search.documents import VERSION_TAG
+from pricing.search.versions import VERSION_TAG
 from pricing.shopper import Shopper
 
 # The columns that tell two alerts of a person on a wine apart, besides the currency.

@@ -20,9 +20,9 @@ from alerts.wishes import Wish
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
 from pricing.models import WineDocument
-from pricing.search.documents import VERSION_TAG
 from pricing.search.index import DOLLARS_TODAY, dollar_values, has_colour_sql
 from pricing.search.keywords import NAME_MARK, TAG_MARK
+from pricing.search.versions import VERSION_TAG
 
 ROUNDING_MARGIN = 0.99  # the rules compare exactly, so a few alerts too many do no harm
 # The alerts' currencies but dollars. Jumps from one to the next in the index, so that many alerts cost no more.

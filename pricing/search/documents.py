@@ -1,4 +1,7 @@
-"""Builds a wine's document for the search index: its words, and the tags of what is known about it. Pure."""
+"""Builds a wine's document for the search index: its words, and the tags of what is known about it. Pure.
+
+After a change to what it writes, raise a number in versions.py.
+"""
 
 from __future__ import annotations
 
@@ -25,11 +28,8 @@ from pricing.search.keywords import (
     tag,
     title_tag,
 )
+from pricing.search.versions import KNOWLEDGE_TAG, VERSION_TAG
 
-# Every document has this tag. Raise the number when documents change, and the old ones are rebuilt.
-VERSION_TAG = f"{TAG_MARK * 3}3"
-# The same for changes in pricing/origins. Saved searches keep their keys, and report nothing because of them.
-KNOWLEDGE_TAG = f"{TAG_MARK * 3}k1"
 NO_ORIGIN_TAG = f"{TAG_MARK * 3}no_origin"
 STYLE_MARK = f"{TAG_MARK * 3}style_"  # lets the filter for sparkling wines find one whose column says rosé
 MAX_ALIASES = 200  # a tsvector holds at most 1 MB

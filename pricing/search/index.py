@@ -22,8 +22,9 @@ from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias, WineDocument
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import documents, ranks, spelling
 from pricing.search.announcements import ChangedDocument, announce
-from pricing.search.documents import KNOWLEDGE_TAG, STYLE_MARK, VERSION_TAG, AliasFacts, WineFacts
+from pricing.search.documents import STYLE_MARK, AliasFacts, WineFacts
 from pricing.search.keywords import TAG_MARK
+from pricing.search.versions import KNOWLEDGE_TAG, VERSION_TAG
 
 WINES_PER_TRANSACTION = 1_000
 

@@ -8,7 +8,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.cover.searches import list_covered
-from alerts.models import Notification
+from alerts.models import Notification, SearchKey
 from alerts.saved_search import SavedSearch
 from jobs.testing import published, run_job
 from pricing.models import Listing, Merchant, Wine
@@ -79,6 +79,19 @@ def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target)
     offer(dear, 190)
     early = reported("search-alerts")
     assert len(early + reported()) == 1
+
+
+@with_and_without_price
+def test_new_keys_report_none_of_the_noted_wines_but_later_drops(list_before_upgrade, target):
+    watch("champagne", target)
+    cheap, _ = list_before_upgrade()
+    run_job("search-origins")
+    assert emails() == []
+    SearchKey.objects.update(version="of another vocabulary")
+    run_job("alert-snoozes")
+    assert emails() == []
+    offer(cheap, 160)
+    assert len(reported()) == 1
 
 
 def test_the_pages_of_a_search_show_the_wines_at_its_price_that_it_has_only_noted(list_before_upgrade, client):

@@ -17,7 +17,8 @@ from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
 from pricing.models import Wine, WineAlias
 from pricing.names.bottle_sizes import BOTTLE_ML
-from pricing.search.documents import KNOWLEDGE_TAG, VERSION_TAG, AliasFacts
+from pricing.search.documents import AliasFacts
+from pricing.search.versions import KNOWLEDGE_TAG, VERSION_TAG
 from winecellar.cellars.matching.candidates import read_label
 from winecellar.cellars.matching.fact_rules import RULES, BottleTexts, WineTexts, read_facts, read_own_words
 from winecellar.cellars.matching.note_links import NoteLink, link_notes
