@@ -25,7 +25,6 @@ from pricing.following.pasted.pins import Pin, Reading
 from pricing.following.pasted.services import is_read
 from pricing.following.sources.services import SourceRefusedError, host_of
 
-REFRESH_SECONDS = 2
 SLOW = timedelta(minutes=1)  # after this the user need not wait
 MAX_UNFINISHED = 5
 
@@ -78,9 +77,7 @@ def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
     if source.product and is_read(source, since=page_request.created_at):
         return _confirm(request, page_request, stored.load_reading(source.product), context)
     context["is_slow"] = page_request.created_at < timezone.now() - SLOW
-    response = render(request, "alerts/add.html", context)
-    response["Refresh"] = str(REFRESH_SECONDS * (10 if context["is_slow"] else 1))
-    return response
+    return render(request, "alerts/reading.html", context)
 
 
 def _confirm(

@@ -540,7 +540,7 @@ def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client
     one = alert("150", state="pending")
     whole = as_alice.get(f"/alerts/{one.pk}").content.decode()
     assert f'data-fresh="/alerts/{one.pk}?standing=1"' in whole
-    assert '<script src="/static/fresh.js" defer></script>' in whole
+    assert '<script src="/static/progress.js" defer></script>' in whole
     assert "data-fresh" in as_alice.get(f"/alerts/{one.pk}?standing=1").content.decode()
     Alert.objects.update(state="armed")
     part = as_alice.get(f"/alerts/{one.pk}?standing=1").content.decode()
@@ -548,7 +548,7 @@ def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client
     assert "<html" not in part
     assert ">Active</span>" in part
     assert f"<p>{PROMISE}</p>" in part
-    assert "fresh.js" not in as_alice.get(f"/alerts/{one.pk}").content.decode()
+    assert "progress.js" not in as_alice.get(f"/alerts/{one.pk}").content.decode()
 
 
 @pytest.mark.slow

@@ -28,6 +28,7 @@ from pricing.models import (
     Wine,
 )
 from tests import cast
+from tests.cast import person
 from tests.pasted_pages.markup import NAME, offer, page, show
 from tests.pasted_pages.test_erasure import trust
 from tests.pasted_pages.user import choose, follow_page, form_of, next_day, paste, signed_in, submit, text_of, work
@@ -352,3 +353,13 @@ def test_the_page_of_a_shop_that_we_follow_is_known(client, open_shop):
     requests = len(shop.requests)
     assert "Ch. Montrose" in text_of(client.post("/alerts/add", {"url": url, "target": "120"}, follow=True))
     assert (Alert.objects.get().wine_id, len(shop.requests)) == ("wn_4417", requests)
+
+
+@pytest.mark.slow
+def test_a_page_that_is_being_read_is_followed_with_and_without_scripts(client, open_shop):
+    shop = open_shop("pages")
+    client.force_login(person("alice"))
+    waiting = client.post("/alerts/add", {"url": shop.page_of(shop.bottles[0])}, follow=True).text
+    assert 'id="progress"' in waiting
+    assert "/static/progress.js" in waiting
+    assert '<noscript><meta http-equiv="refresh" content="2"></noscript>' in waiting
