@@ -18,9 +18,9 @@ from django.utils import timezone
 
 from jobs.incidents.rules import Downtimes
 from jobs.lib.database import fetch_all
-from pricing import missing_prices
 from pricing.following.pasted.documents import PREFIX as PASTED_PREFIX
 from pricing.following.sources.retries import time_tried
+from pricing.freshness import missing_prices
 from pricing.models import Merchant
 from pricing.shopper import OfferConditions
 

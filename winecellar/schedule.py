@@ -14,10 +14,10 @@ from alerts.deliver import silence
 from alerts.deliver.digest import generate
 from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
-from pricing import lapses
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
+from pricing.freshness import lapses
 from pricing.history import price_drops
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs

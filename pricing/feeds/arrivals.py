@@ -1,4 +1,4 @@
-"""Records when a merchant's prices arrive, and when its requests are refused. pricing/missing_prices.py reads both."""
+"""Records when a merchant's prices arrive, and when its requests are refused. missing_prices.py reads both."""
 
 from __future__ import annotations
 

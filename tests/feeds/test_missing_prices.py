@@ -15,7 +15,7 @@ from jobs.metrics.snapshot import read_metrics
 from jobs.models import Incident
 from jobs.testing import run_pending
 from pricing.feeds import arrivals
-from pricing.missing_prices import HEALTH_CHECK, find_missing_prices, find_remedy
+from pricing.freshness.missing_prices import HEALTH_CHECK, find_missing_prices, find_remedy
 from pricing.models import CatalogueFile, PriceSource, ShopRhythm
 from tests import cast
 from tests.catalogues.conftest import _leave_no_stage  # noqa: F401

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from pricing.feeds import arrivals, credentials
-from pricing.missing_prices import find_missing_prices
+from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import ShopRhythm
 from tests.cast import NOW
 from tests.feeds.shops import SECRET, send, woo_product

@@ -15,7 +15,7 @@ from jobs.models import Incident
 from jobs.testing import run_job, run_pending
 from pricing.feeds.arrivals import API, record_arrival
 from pricing.following.sources.retries import has_failed_too_long
-from pricing.missing_prices import find_missing_prices
+from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import AnyOffer, Merchant, PriceSource, ShopRhythm
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers

@@ -34,8 +34,8 @@ from jobs.scheduler.job import load_schedule
 from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
 from pricing.corrections.services import undo
+from pricing.freshness.lapses import is_warned, senders_with_offers
 from pricing.history.rebuilding import compare_with_log
-from pricing.lapses import is_warned, senders_with_offers
 from pricing.models import (
     Correction,
     DailyPrice,

@@ -11,8 +11,8 @@ from alerts.deliver import silence
 from alerts.models import Alert, EmailPreference, Suppression
 from jobs.models import Incident
 from jobs.testing import run_job
-from pricing import missing_prices
 from pricing.feeds.arrivals import record_arrival
+from pricing.freshness import missing_prices
 from pricing.models import CatalogueFile, PriceSource, Wine
 from pricing.times import WEEK
 from tests.alerts.market import ask, page, set_rates, shop

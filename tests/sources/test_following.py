@@ -23,7 +23,7 @@ from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
-from pricing.missing_prices import find_missing_prices
+from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import CatalogueFile, FetchHost, Merchant, Offer, PriceSource
 from tests.catalogues.importing import csv, prices, row, shelf, taken
 from tests.catalogues.reading import workbook

@@ -18,7 +18,7 @@ from jobs.worker.worker import drain
 from pricing.feeds.credentials import create_key
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.scheduled_jobs import CLAIM_DUE
-from pricing.missing_prices import find_missing_prices
+from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
 from tests import cast
 from tests.catalogues.importing import prices, shelf

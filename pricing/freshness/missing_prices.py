@@ -28,9 +28,10 @@ from jobs.incidents.rules import Downtimes
 from jobs.incidents.running_time import read_downtimes
 from jobs.lib.time_format import span
 from jobs.models import Incident
-from pricing import labels, lapses
+from pricing import labels
 from pricing.feeds import arrivals
 from pricing.following.sources.retries import has_failed_too_long
+from pricing.freshness import lapses
 from pricing.models import (
     CatalogueFile,
     CatalogueSettings,
