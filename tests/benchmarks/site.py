@@ -30,11 +30,13 @@ FILL = "tests.benchmarks.site_fill"
 class Process:
     """A process with its output in a file; ended by its id."""
 
-    def __init__(self, command: Sequence[str], *, keeps: Sequence[int] = (), **environment: str) -> None:
+    def __init__(
+        self, command: Sequence[str], *, keeps: Sequence[int] = (), checkout: Path = ROOT, **environment: str
+    ) -> None:
         self.log = tempfile.TemporaryFile("w+")  # noqa: SIM115 (closed by stop)
         self.process = subprocess.Popen(
             [sys.executable, *command],
-            cwd=ROOT,
+            cwd=checkout,
             env=_environment() | environment,
             stdin=subprocess.DEVNULL,
             stdout=self.log,
