@@ -8,6 +8,7 @@ import secrets
 import sys
 from collections.abc import Sequence
 
+from jobs.lib.garbage_collection import loading_code
 from winecellar import __version__, embedded_postgres
 
 HELP = """\
@@ -77,7 +78,8 @@ def manage(program: str, command: Sequence[str]) -> int:
         os.environ.setdefault("WINECELLAR_ENV", "production")
     try:
         if name not in HELP_COMMANDS:
-            django.setup()
+            with loading_code():
+                django.setup()
         if name not in {*CODE_COMMANDS, STARTS_POSTGRES}:
             embedded_postgres.start_unless_external()
         execute_from_command_line([program, *command])

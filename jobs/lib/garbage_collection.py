@@ -22,6 +22,17 @@ def gc_disabled() -> Iterator[None]:
             gc.enable()
 
 
+@contextmanager
+def loading_code() -> Iterator[None]:
+    """Turns the garbage collector off while a process starts, and exempts what it has loaded from later collections.
+
+    Loading leaves little garbage, yet the collector would go through all modules again and again, and at the exit.
+    """
+    with gc_disabled():
+        yield
+        gc.freeze()
+
+
 def freeze_loaded_objects() -> None:
     """Exempts the loaded code from garbage collection. Call it once, when a long-running process is ready."""
     gc.collect()

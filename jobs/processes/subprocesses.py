@@ -30,6 +30,7 @@ from django.db import connections
 
 from jobs.lib import tracing
 from jobs.lib.database.process_connections import as_queue_process
+from jobs.lib.garbage_collection import loading_code
 from jobs.processes import forking, fresh, own_files, start_method
 
 log = structlog.get_logger(__name__)
@@ -147,7 +148,8 @@ def _work_in_fresh_process(packed_work: bytes, set_ups: list[bytes], needs_proje
     _set_ups.extend(set_ups)
     if not needs_project:
         return run_packed(packed_work, *files)
-    django.setup()
+    with loading_code():
+        django.setup()
     tracing.notice_provider()
     for set_up in set_ups:
         pickle.loads(set_up)()  # noqa: S301  (from the process that started us)

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from importlib.util import find_spec
 from tempfile import TemporaryFile
 
+from jobs.lib.garbage_collection import loading_code
 from winecellar import embedded_postgres
 from winecellar.demo.runner.signals import StopRequest
 
@@ -77,9 +78,9 @@ def main(program: str, arguments: Sequence[str]) -> int:
 
     import django
 
-    django.setup()
-
-    from winecellar.demo.runner.run import Options, run
+    with loading_code():
+        django.setup()
+        from winecellar.demo.runner.run import Options, run
 
     use_email_api = options.mail == "api"
     return run(Options(options.port, options.seconds, options.seed, options.rate, use_email_api), stop)

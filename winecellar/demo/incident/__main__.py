@@ -12,6 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from jobs.lib.garbage_collection import loading_code
 from winecellar.demo.runner.signals import StopRequest
 
 
@@ -29,9 +30,10 @@ def main() -> int:
 
     import django
 
-    django.setup()
-    from winecellar.demo.incident.walkthrough import run_walkthrough
-    from winecellar.demo.runner import startup
+    with loading_code():
+        django.setup()
+        from winecellar.demo.incident.walkthrough import run_walkthrough
+        from winecellar.demo.runner import startup
 
     if not startup.is_port_free(port):
         print(f"Port {port} is in use. Choose another one: make demo-incident PORT=…")

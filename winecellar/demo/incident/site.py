@@ -6,12 +6,14 @@ import sys
 
 import django
 
+from jobs.lib.garbage_collection import loading_code
 from jobs.processes.supervisor import Heartbeat, Program
 
 
 def main() -> int:
-    django.setup()
-    from winecellar.deployment.serve import serve
+    with loading_code():
+        django.setup()
+        from winecellar.deployment.serve import serve
 
     reset = Program("reset", reset_database, once=True)
     return serve(["worker", "web"], first=[reset], lifeline=sys.stdin.fileno())

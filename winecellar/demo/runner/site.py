@@ -12,6 +12,7 @@ from functools import partial
 
 import django
 
+from jobs.lib.garbage_collection import loading_code
 from jobs.processes.supervisor import Heartbeat, Program
 from winecellar.demo.stubs import mail_server, payments_api, shops
 
@@ -19,8 +20,9 @@ STUBS = {"mailbox": mail_server.main, "payments": payments_api.main, "shop": sho
 
 
 def main(arguments: list[str]) -> int:
-    django.setup()
-    from winecellar.deployment.serve import serve
+    with loading_code():
+        django.setup()
+        from winecellar.deployment.serve import serve
 
     stubs = [
         Program(name, partial(_run_stub, stub, json.loads(options)))
