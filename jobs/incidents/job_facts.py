@@ -47,10 +47,10 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
     """Yields the state of each job that the database knows."""
     rows = {row.name: row for row in fetch_all(READ_JOBS)}
     downtimes = read_downtimes()
+    expected_until = now - 2 * settings.SCHEDULE_LATE_AFTER
     for job in jobs:
         if (row := rows.get(job.name)) is None:
             continue
-        expected = cron.latest_slot(row.cron, now - 2 * settings.SCHEDULE_LATE_AFTER, row.zone)
         last = RunFacts(row.scheduled_for, row.started_at, row.ended_at, row.outcome, row.origin, row.reason)
         yield JobFacts(
             name=job.name,
@@ -64,7 +64,7 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
             last=last if row.outcome else None,
             usual=row.usual,
             samples=row.samples,
-            unnoticed=expected if expected > row.noted_until else None,
+            unnoticed=cron.latest_slot_since(row.cron, row.noted_until, expected_until, row.zone),
             task_id=row.task_id or "",
             excused_until=_excused_until(job, row.ran_at or row.first_seen_at, downtimes),
             downtimes=downtimes,

@@ -173,6 +173,16 @@ def latest_slot(expression: str, until: datetime, zone: str = "UTC", *, back: in
     return slot
 
 
+def latest_slot_since(expression: str, after: datetime, until: datetime, zone: str = "UTC") -> datetime | None:
+    """Returns the last slot not later than `until`, if it is later than `after`.
+
+    Mostly there is none. The cache knows that for as long as `after` stays the same.
+    """
+    if next_slot(expression, after, zone) > until:
+        return None
+    return latest_slot(expression, until, zone)
+
+
 def _minute_of(time: datetime) -> datetime:
     """Slots are whole minutes, so the answers for a minute can be cached. Scheduler and monitor ask at each step."""
     return time.astimezone(UTC).replace(second=0, microsecond=0)

@@ -74,8 +74,7 @@ class Scheduler:
         """Plans the due slots of all jobs. Returns whether there were too many for one round."""
         has_more = False
         for name, (expression, zone, planned_until) in store.planned_until(self._jobs).items():
-            newest = cron.latest_slot(expression, now, zone)
-            if newest > planned_until:
+            if newest := cron.latest_slot_since(expression, planned_until, now, zone):
                 planned = plan_due_slots(self._jobs[name], now=now)
                 has_more = has_more or bool(planned and planned[-1].slot < newest)
         return has_more

@@ -209,3 +209,17 @@ def test_the_longest_gap_between_slots_is_the_one_that_croniter_comes_to(express
     assert cron.longest_gap(expression) == gap
     walked = list(islice(cron.slots_between(expression, at("2024-01-01"), at("2052-01-01")), 2_000))
     assert max(later - earlier for earlier, later in pairwise(walked)) == gap
+
+
+@pytest.mark.parametrize(
+    ("after", "until", "slot"),
+    [
+        ("2026-03-01 02:00", "2026-03-02 01:59:59", None),
+        ("2026-03-01 02:00", "2026-03-02 02:00", "2026-03-02 02:00"),
+        ("2026-03-01 01:59:59", "2026-03-01 02:00:01", "2026-03-01 02:00"),
+        ("2026-03-01 02:00", "2026-03-05 12:00", "2026-03-05 02:00"),
+        ("2026-03-05 02:00", "2026-03-01 12:00", None),
+    ],
+)
+def test_the_latest_slot_since_a_time_is_later_than_that_time(after: str, until: str, slot: str | None) -> None:
+    assert cron.latest_slot_since("0 2 * * *", at(after), at(until)) == (at(slot) if slot else None)
