@@ -127,7 +127,7 @@ SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and only if it takes at least this 
 ALARM_MAIL_TO: list[str] = []  # who gets an email about incidents; by default, Django's ADMINS
 ALARM_WEBHOOK_URL = ""  # a URL that receives incidents, signed as Standard Webhooks
 ALARM_WEBHOOK_SECRET = ""  # the `whsec_…` secret that signs those webhooks
-MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
+MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor runs its health checks
 WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
 PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
 DATABASE_OUTAGE_AFTER = timedelta(minutes=1)  # longer than a failover

@@ -77,7 +77,8 @@ class HealthCheck:
 
     `alarms`: the alarms by name; names alone are enough if `runbook` is given. `look`: returns what is wrong at a time.
     `page`: returns the address of the page that shows a subject. `remedy`: returns the label and the address of a page
-    that operators should open before the runbook.
+    that operators should open before the runbook. `can_wait`: its warnings may come five minutes later, so the monitor
+    runs it only that often while all is well.
     """
 
     alarms: Mapping[str, Alarm] | tuple[str, ...]
@@ -86,6 +87,7 @@ class HealthCheck:
     page: Callable[[str], str] | None = None
     remedy: Callable[[str], tuple[str, str]] | None = None
     replaces: ReplacedAlarms | None = None
+    can_wait: bool = False
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -37,6 +37,7 @@ from jobs.incidents.alarms import (
     condition,
 )
 from jobs.incidents.downtime import notice_downtime
+from jobs.incidents.due_checks import DueChecks
 from jobs.incidents.idle_breakers import list_providers, probe_idle_breakers
 from jobs.incidents.job_facts import read_job_facts
 from jobs.incidents.runbooks import all_alarms, product_checks
@@ -114,6 +115,7 @@ class Monitor:
         self._owner = owner
         self._next_ping_at = 0.0
         self._outage = DatabaseOutage()
+        self._due_checks = DueChecks()
 
     def run_once(self) -> float:
         """Runs a step at the database's time. Returns the seconds until the next one."""
@@ -132,7 +134,7 @@ class Monitor:
         finishes_in_time("monitor's heartbeat", self._record_heartbeat, limit=settings.MONITORING_TIME_LIMIT)
         queue_sampler.sample_queue()
         probe_idle_breakers()
-        succeeded = evaluate(now)
+        succeeded = evaluate(now, self._due_checks)
         notifications.send_pending(now)
         self._ping(succeeded=succeeded)
         return settings.MONITOR_INTERVAL.total_seconds()
@@ -157,9 +159,14 @@ class Monitor:
         log.info("monitor.stopped")
 
 
-def evaluate(now: datetime) -> bool:
-    """Runs all checks at the database's time `now` and updates the incidents. Returns whether every check succeeded."""
-    conditions, checked = run_health_checks(now)
+def evaluate(now: datetime, due_checks: DueChecks | None = None) -> bool:
+    """Runs the checks at the database's time `now` and updates the incidents. Returns whether every check succeeded.
+
+    Without `due_checks`, all are due.
+    """
+    due_checks = due_checks or DueChecks()
+    conditions, checked = run_health_checks(now, due_checks.select(health_checks(), now))
+    due_checks.note_results(conditions, checked, now)
     opens_after = {name: getattr(settings, a.opens_after) for name, a in all_alarms().items() if a.opens_after}
     is_recorded = finishes_in_time(
         "record incidents",
@@ -177,11 +184,11 @@ def has_lasted(found: Condition, now: datetime) -> bool:
     return found.since is None or not opens_after or now - found.since >= getattr(settings, opens_after)
 
 
-def run_health_checks(now: datetime) -> tuple[list[Condition], list[str]]:
+def run_health_checks(now: datetime, checks: list[HealthCheck] | None = None) -> tuple[list[Condition], list[str]]:
     """Returns what is wrong at the database's time `now`, and the alarms whose check succeeded."""
     conditions: list[Condition] = []
     checked = list(CHECK_ALARMS)
-    for check in health_checks():
+    for check in health_checks() if checks is None else checks:
         try:
             with time_limited(settings.MONITORING_TIME_LIMIT):
                 found = list(check.look(now))

@@ -48,4 +48,5 @@ HEALTH_CHECK = HealthCheck(
     {ALARM: Alarm("A price list may be misread: {subject}", WARN, "unclear-columns")},
     find_open_questions,
     remedy=find_remedy,
+    can_wait=True,
 )

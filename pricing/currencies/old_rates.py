@@ -48,4 +48,5 @@ def health_check(*, alert_currencies: ListCurrencies) -> HealthCheck:
         {ALARM: Alarm("Exchange rates are out of date", WARN, "old-rates")},
         partial(find_old_rates, alert_currencies=alert_currencies),
         page=lambda subject: reverse("shops") + "#rates",
+        can_wait=True,
     )

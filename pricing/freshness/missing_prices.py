@@ -251,4 +251,5 @@ HEALTH_CHECK = HealthCheck(
     find_missing_prices,
     remedy=find_remedy,
     replaces=ReplacedAlarms(NAME, (RELEASED_FOR_WEBHOOKS, RELEASED_FOR_SOURCES), find_released_name),
+    can_wait=True,
 )
