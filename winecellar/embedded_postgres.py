@@ -150,7 +150,7 @@ class Cluster:
 
     def has_process(self) -> bool:
         """Returns whether the server's main process exists, also while it recovers. Cheaper than `is_running`."""
-        pid = self._read_pid()
+        pid = self.read_pid()
         return pid is not None and is_server_process(pid, self.data, if_unknown=True)
 
     def start(self) -> bool:
@@ -217,7 +217,7 @@ class Cluster:
         command = [str(self.bin / "pg_isready"), "-q", "-h", str(self.socket_dir)]
         return subprocess.run(command, stdin=subprocess.DEVNULL, check=False).returncode
 
-    def _read_pid(self) -> int | None:
+    def read_pid(self) -> int | None:
         try:
             # A server in single-user mode writes its ID with a minus sign.
             return abs(int(self.pid_file.read_text().partition("\n")[0])) or None

@@ -47,6 +47,16 @@ def is_server_process(pid: int, data: Path, *, if_unknown: bool) -> bool:
         return if_unknown
 
 
+def is_alive(pid: int) -> bool:
+    """Returns whether any process is known to run with this ID."""
+    import psutil  # noqa: PLC0415
+
+    try:
+        return bool(psutil.Process(pid).status() != psutil.STATUS_ZOMBIE)
+    except (psutil.Error, OSError):
+        return False
+
+
 def _can_signal(pid: int) -> bool:
     try:
         os.kill(pid, 0)

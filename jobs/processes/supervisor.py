@@ -8,7 +8,7 @@ import select
 import signal
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -103,19 +103,36 @@ class Supervisor:
             self._wait(min(max(left, 0), BEAT_SECONDS))
 
     def _wait(self, seconds: float) -> None:
-        """Waits until there is a signal, a heartbeat or a health check, or a program ends."""
+        """Waits until there is a signal or a health check, or a program ends."""
         lifeline = [] if self._lifeline is None else [self._lifeline]
         checks = self._liveness_server.files() if self._liveness_server else []
-        readable, _, _ = select.select([self._wake_reader, *lifeline, *checks, *self._pipes()], [], [], seconds)
+        readable = self._note_beats_until([self._wake_reader, *lifeline, *checks], seconds)
         if self._wake_reader in readable:
             os.read(self._wake_reader, 4096)
         if self._lifeline in readable and not os.read(self._lifeline, 4096):
             self._lifeline, self._is_stopping = None, True
         for child in self._children:
-            child.check(readable)
+            child.note_end()
         self._reap_orphans()
         if self._liveness_server:
             self._liveness_server.serve(readable, self._liveness())
+
+    def _note_beats_until(self, files: list[int], seconds: float) -> list[int]:
+        """Notes heartbeats until one of `files` is readable, a program closes its pipe, or the time is up.
+
+        Returns the readable files.
+        """
+        deadline = time.monotonic() + seconds
+        pipes = {child.beats: child for child in self._children if child.beats is not None}
+        while True:
+            left = max(deadline - time.monotonic(), 0)
+            readable, _, _ = select.select([*files, *pipes], [], [], left)
+            beats = [file for file in readable if file in pipes and os.read(file, 4096)]
+            for file in beats:
+                pipes[file].note_beat()
+            has_only_beats = bool(beats) and beats == readable
+            if not has_only_beats or not left:
+                return readable
 
     def _liveness(self) -> Liveness:
         """Only the worker counts: the scheduler and the monitor are silent while they wait for the database."""
@@ -131,9 +148,6 @@ class Supervisor:
         with suppress(ChildProcessError):
             while (ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)) and ended.si_pid not in ours:
                 os.waitpid(ended.si_pid, 0)
-
-    def _pipes(self) -> list[int]:
-        return [child.beats for child in self._children if child.beats is not None]
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
         self._is_hurried = self._is_hurried or (self._is_stopping and signum == signal.SIGINT)
@@ -208,12 +222,13 @@ class _Child:
         self._started_at = self._last_beat = time.monotonic()
         self._has_begun = False
 
-    def check(self, readable: Sequence[int]) -> None:
-        """Notes a heartbeat, and the end of the process."""
+    def note_beat(self) -> None:
+        self._last_beat, self._has_begun = time.monotonic(), True
+
+    def note_end(self) -> None:
+        """Closes the pipe of a process that has ended."""
         if self.process is None or self.beats is None:
             return
-        if self.beats in readable and os.read(self.beats, 4096):
-            self._last_beat, self._has_begun = time.monotonic(), True
         if self.process.poll() is not None:
             os.close(self.beats)
             self.beats = None

@@ -31,6 +31,14 @@ REPORTS_BATCH = 10_000
 
 
 def run(run: Run) -> None:
+    if Purchase.objects.exists():  # most sites sell nothing
+        _update_purchases(run)
+    with run.fenced():
+        old = ProviderReport.objects.filter(received_at__lt=timezone.now() - settings.PAYMENT_REPORT_RETENTION)
+        delete_first(old, REPORTS_BATCH)
+
+
+def _update_purchases(run: Run) -> None:
     for event, is_due in due(timezone.now()).items():
         while True:
             with run.fenced():
@@ -39,9 +47,6 @@ def run(run: Run) -> None:
                 break
     with run.fenced():
         forget_buyers(now=timezone.now())
-    with run.fenced():
-        old = ProviderReport.objects.filter(received_at__lt=timezone.now() - settings.PAYMENT_REPORT_RETENTION)
-        delete_first(old, REPORTS_BATCH)
 
 
 def due(now: datetime) -> dict[Event, Q]:
