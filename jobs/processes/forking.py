@@ -9,7 +9,6 @@ import sys
 from collections.abc import Callable, Collection
 from typing import Any, NoReturn
 
-from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.processes import exit_handlers, exporters, own_files
 
 
@@ -37,6 +36,7 @@ def fork(run: Callable[[], NoReturn], files: Collection[int]) -> int:
 
 def _prepare() -> None:
     """Finds the generators, and keeps the garbage collector from copying the memory that forks share."""
+    gc.collect()  # first, so that frozen garbage stays: each fork would fill its gaps, and so copy their pages
     if not _Prepared.pid:
         gc.unfreeze()  # frozen objects are not listed. A fork has the generators among them from its parent
     kinds: tuple[type, ...] = (random.Random,)
@@ -45,7 +45,7 @@ def _prepare() -> None:
     # Not `isinstance`, which would evaluate lazy objects.
     _Prepared.generators += [each for each in gc.get_objects() if issubclass(type(each), kinds)]
     _Prepared.pid = os.getpid()
-    freeze_loaded_objects()
+    gc.freeze()
 
 
 def _seed(generator: Any) -> None:
