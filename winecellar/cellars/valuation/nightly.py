@@ -23,7 +23,7 @@ from jobs.scheduler.job import Run
 from winecellar.cellars.models import Cellar, FrozenPrice, Night
 from winecellar.cellars.valuation.night_prices import compare_prices, freeze_prices
 from winecellar.cellars.valuation.rates import rates_on
-from winecellar.cellars.valuation.rules import JOIN_SHOPPER, JOIN_VALUE, countries_of_zones, dump_rates
+from winecellar.cellars.valuation.rules import JOIN_SHOPPER, countries_of_zones, dump_rates, select_values
 from winecellar.cellars.value_sources import Source
 
 Fenced = Callable[[], AbstractContextManager[Any]]
@@ -130,23 +130,28 @@ JOIN_PRICE = """
 LEFT JOIN cellars_frozenprice p
        ON (p.day, p.wine_id, p.country, p.includes_untaxed) = (%(day)s, b.wine_id, c.country, c.includes_untaxed)
 """
+VALUED_BOTTLES = select_values(
+    columns="c.id AS cellar_id, b.id AS bottle_id, b.quantity, p.previous_share * previous_rate_share AS earlier_share",
+    tables=f"""
+    cellar c CROSS JOIN {RATES}
+    LEFT JOIN cellars_bottle b ON b.cellar_id = c.id AND b.quantity > 0
+    {JOIN_PRICE}
+    """,
+)
 # With a range of cellars and one aggregate over one join, the planner estimates the rows well. OFFSET 0 makes it
 # calculate each line before it sorts them, so that they fit into memory.
 # `price_change` compares each wine's price with its own of the night before, so a bottle that has only just been added
 # or matched is no gain. In stored lines, a price paid that has a date is an imported value.
 VALUE_CELLARS = f"""
 WITH cellar AS MATERIALIZED ({CELLARS}), line AS (
-    SELECT c.id AS cellar_id, b.id AS bottle_id, b.quantity, unit, value.source, seen_on, stated_currency,
-           CASE WHEN is_shop THEN 1 - p.previous_share * previous_rate_share END AS gained_share
-    FROM cellar c CROSS JOIN {RATES}
-    LEFT JOIN cellars_bottle b ON b.cellar_id = c.id AND b.quantity > 0
-    {JOIN_PRICE}
-    {JOIN_VALUE}
+    SELECT cellar_id, bottle_id, quantity, unit, source, seen_on, stated_currency,
+           CASE WHEN is_shop THEN 1 - earlier_share END AS gained_share
+    FROM ({VALUED_BOTTLES}) bottle
     OFFSET 0
 ), valued AS MATERIALIZED (
     SELECT cellar_id, coalesce(sum(quantity * unit), 0) AS value, coalesce(sum(quantity), 0) AS bottles,
            coalesce(sum(quantity) FILTER (WHERE unit IS NULL), 0) AS without_value,
-           coalesce(sum(gained_share * quantity * unit), 0) AS price_change,
+           coalesce(sum(gained_share * quantity * unit) FILTER (WHERE gained_share <> 0), 0) AS price_change,
            array_agg(bottle_id) AS bottle_ids, array_agg(quantity) AS quantities, array_agg(unit) AS unit_values,
            array_replace(array_agg(source), {Source.IMPORTED}, {Source.PAID}) AS sources,
            array_agg(seen_on) AS seen_on, array_agg(stated_currency) AS currencies

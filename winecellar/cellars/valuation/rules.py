@@ -55,40 +55,47 @@ IS_SAME_MARKET = """(
     OR NOT ARRAY[earlier.merchant_id, later.merchant_id] && (earlier.lapsed_merchant_ids || later.lapsed_merchant_ids)
        AND (SELECT created_at <= night.slot FROM pricing_merchant WHERE id = later.merchant_id)
 )"""
-# Joins `value` to a statement with these names:
-#   b, c      a bottle and its cellar
-#   rates     the units of each currency for one US dollar, as JSON; per_usd: that of the cellar's currency
-#   p         the price of its wine, if any: size_ml, usd, currency, and last_seen_on if no shop has it any more
-# `value.unit` is the value of one bottle, or NULL. `seen_on` is the date of a last or imported price.
+# What a bottle would be worth by each source, with their currencies and dates.
+AMOUNTS = f"""
+{in_cellar_currency("b.own_value", "b.own_currency")} AS by_owner,
+nullif(round(CASE WHEN p.size_ml = b.size_ml THEN p.usd * per_usd
+                  WHEN c.scales_by_size THEN p.usd * b.size_ml / p.size_ml * per_usd END, 2), 0) AS by_shop,
+{in_cellar_currency("b.imported_value", "b.imported_currency")} AS by_file,
+{in_cellar_currency("b.paid", "b.paid_currency")} AS by_paid,
+b.own_currency, p.currency AS shop_currency, b.imported_currency, b.paid_currency, p.last_seen_on, b.imported_value_on
+"""
 # The first of these counts: the owner's estimate, a shop's price, an imported value, the price paid. A shop's last
 # price gives way to an imported value that is newer.
-# OFFSET 0 makes Postgres calculate each amount once, not wherever it is used.
-JOIN_VALUE = f"""
-CROSS JOIN LATERAL (SELECT
-    {in_cellar_currency("b.own_value", "b.own_currency")} AS by_owner,
-    nullif(round(CASE WHEN p.size_ml = b.size_ml THEN p.usd * per_usd
-                      WHEN c.scales_by_size THEN p.usd * b.size_ml / p.size_ml * per_usd END, 2), 0) AS by_shop,
-    {in_cellar_currency("b.imported_value", "b.imported_currency")} AS by_file,
-    {in_cellar_currency("b.paid", "b.paid_currency")} AS by_paid
-    OFFSET 0
-) amounts
-CROSS JOIN LATERAL (SELECT CASE
-    WHEN by_owner IS NOT NULL THEN {Source.OWN}
-    WHEN by_shop IS NOT NULL AND p.last_seen_on IS NULL THEN {Source.OFFER}
-    WHEN by_shop IS NOT NULL AND (by_file IS NULL OR p.last_seen_on >= b.imported_value_on) THEN {Source.LAST_OFFER}
-    WHEN by_file IS NOT NULL THEN {Source.IMPORTED}
-    WHEN by_paid IS NOT NULL THEN {Source.PAID}
-    ELSE {Source.NONE} END AS source
-) chosen
-CROSS JOIN LATERAL (SELECT
-    source,
-    source IN ({Source.OFFER}, {Source.LAST_OFFER}) AS is_shop,
-    CASE source WHEN {Source.OWN} THEN by_owner WHEN {Source.IMPORTED} THEN by_file WHEN {Source.PAID} THEN by_paid
-                ELSE by_shop END AS unit,
-    CASE source WHEN {Source.LAST_OFFER} THEN p.last_seen_on WHEN {Source.IMPORTED} THEN b.imported_value_on
-                END AS seen_on,
-    CASE source WHEN {Source.OWN} THEN b.own_currency WHEN {Source.IMPORTED} THEN b.imported_currency
-                WHEN {Source.PAID} THEN b.paid_currency WHEN {Source.NONE} THEN NULL
-                ELSE p.currency END AS stated_currency
-) value
+SOURCE = f"""
+CASE WHEN by_owner IS NOT NULL THEN {Source.OWN}
+     WHEN by_shop IS NOT NULL AND last_seen_on IS NULL THEN {Source.OFFER}
+     WHEN by_shop IS NOT NULL AND (by_file IS NULL OR last_seen_on >= imported_value_on) THEN {Source.LAST_OFFER}
+     WHEN by_file IS NOT NULL THEN {Source.IMPORTED}
+     WHEN by_paid IS NOT NULL THEN {Source.PAID}
+     ELSE {Source.NONE} END AS source
 """
+# `unit` is the value of one bottle, or NULL. `seen_on` is the date of a last or imported price.
+VALUE = f"""
+source IN ({Source.OFFER}, {Source.LAST_OFFER}) AS is_shop,
+CASE source WHEN {Source.OWN} THEN by_owner WHEN {Source.IMPORTED} THEN by_file WHEN {Source.PAID} THEN by_paid
+            ELSE by_shop END AS unit,
+CASE source WHEN {Source.LAST_OFFER} THEN last_seen_on WHEN {Source.IMPORTED} THEN imported_value_on END AS seen_on,
+CASE source WHEN {Source.OWN} THEN own_currency WHEN {Source.IMPORTED} THEN imported_currency
+            WHEN {Source.PAID} THEN paid_currency WHEN {Source.NONE} THEN NULL
+            ELSE shop_currency END AS stated_currency
+"""
+
+
+def select_values(*, columns: str, tables: str) -> str:
+    """Returns a query of bottles with these columns and those of AMOUNTS, SOURCE and VALUE. `tables` has these names:
+
+    b, c      a bottle and its cellar
+    rates     the units of each currency for one US dollar, as JSON; per_usd: that of the cellar's currency
+    p         the price of its wine, if any: size_ml, usd, currency, and last_seen_on if no shop has it any more
+    """
+    # OFFSET 0 makes Postgres calculate each column once, not wherever it is used.
+    return f"""
+    WITH amounts AS (SELECT {columns}, {AMOUNTS} FROM {tables} OFFSET 0),
+         chosen AS (SELECT *, {SOURCE} FROM amounts OFFSET 0)
+    SELECT *, {VALUE} FROM chosen
+    """  # noqa: S608  (constants)

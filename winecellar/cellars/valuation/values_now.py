@@ -16,9 +16,9 @@ from winecellar.cellars.valuation.rates import rates_on
 from winecellar.cellars.valuation.rules import (
     BEST_PRICE_FIRST,
     JOIN_SHOPPER,
-    JOIN_VALUE,
     countries_of_zones,
     dump_rates,
+    select_values,
 )
 from winecellar.cellars.valuation.value_changes import ZERO, ValuationLine
 from winecellar.cellars.valuation.worth import Worth
@@ -41,29 +41,30 @@ ORDER BY {BEST_PRICE_FIRST}
 LIMIT 1
 """  # noqa: S608  (constants)
 # The bottles with these IDs, or else all that are in the cellar.
-VALUED_BOTTLES = f"""
-FROM (SELECT %(currency)s::text AS currency, %(scales_by_size)s AS scales_by_size, %(owner)s::bigint AS owner_id) c
+PRICED_BOTTLES = f"""
+(SELECT %(currency)s::text AS currency, %(scales_by_size)s AS scales_by_size, %(owner)s::bigint AS owner_id) c
 {JOIN_SHOPPER}
 CROSS JOIN (SELECT %(rates)s::jsonb AS rates, %(per_usd)s::numeric AS per_usd) rate
 JOIN cellars_bottle b
   ON b.cellar_id = %(cellar)s AND CASE WHEN %(ids)s::bigint[] IS NULL THEN b.quantity > 0 ELSE b.id = ANY(%(ids)s) END
 LEFT JOIN LATERAL ({PRICE_OF_WINE}) p ON true
-{JOIN_VALUE}
 """
+VALUED_BOTTLES = select_values(
+    columns="b.id, b.quantity, CASE WHEN p.size_ml = b.size_ml THEN p.amount END AS amount", tables=PRICED_BOTTLES
+)
 LIST_VALUES = f"""
-SELECT b.id, b.quantity, unit, value.source, seen_on, stated_currency,
-       CASE WHEN is_shop AND p.size_ml = b.size_ml THEN p.amount END AS shop_amount
-{VALUED_BOTTLES}
-ORDER BY b.id
-"""
+SELECT id, quantity, unit, source, seen_on, stated_currency, CASE WHEN is_shop THEN amount END AS shop_amount
+FROM ({VALUED_BOTTLES}) bottle
+ORDER BY id
+"""  # noqa: S608  (constants)
 SUM_VALUES = f"""
-SELECT value.source, stated_currency, sum(b.quantity) AS bottles, coalesce(sum(b.quantity * unit), 0) AS value,
-       coalesce(sum(b.quantity) FILTER (WHERE by_paid IS NOT NULL), 0) AS with_paid,
-       coalesce(sum(b.quantity * by_paid), 0) AS paid,
-       coalesce(sum(b.quantity * (unit - by_paid)), 0) AS gain
-{VALUED_BOTTLES}
-GROUP BY value.source, stated_currency
-"""
+SELECT source, stated_currency, sum(quantity) AS bottles, coalesce(sum(quantity * unit), 0) AS value,
+       coalesce(sum(quantity) FILTER (WHERE by_paid IS NOT NULL), 0) AS with_paid,
+       coalesce(sum(quantity * by_paid), 0) AS paid,
+       coalesce(sum(quantity * (unit - by_paid)), 0) AS gain
+FROM ({VALUED_BOTTLES}) bottle
+GROUP BY source, stated_currency
+"""  # noqa: S608  (constants)
 
 
 def list_values(cellar: Cellar, *, now: datetime, ids: Collection[int] | None = None) -> list[ValuationLine]:
