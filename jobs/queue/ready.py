@@ -5,20 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from django.db import connection
-
-from jobs.lib.database import ALLOW_SORTS, AVOID_SORTS, DEFAULT_SETTINGS, INDEX_SETTINGS, pipelined, run_prepared
+from jobs.lib.database import pipelined, prefer_index_order, run_prepared
 from jobs.messages import dumps
 from jobs.models import Subscription
 from jobs.queue import SERVER, Partition, delays
 
 LIMITS = ("paused_at", "batch", "concurrency", "rate_per_second")
-# Returns at least one row, for the server's identity. The settings are for READY_PARTITIONS: without them, the planner
-# would read all deliveries of other subscriptions to find that an idle one has none.
+# Returns at least one row, for the server's identity.
 READ_LIMITS = f"""
 SELECT {SERVER}, id, {", ".join(LIMITS)}
-FROM (SELECT {INDEX_SETTINGS}, {AVOID_SORTS}) settings
-LEFT JOIN jobs_subscription ON num_nonnulls({", ".join(LIMITS)}) > 0
+FROM (SELECT) server LEFT JOIN jobs_subscription ON num_nonnulls({", ".join(LIMITS)}) > 0
 """  # noqa: S608
 READY_PARTITIONS = f"""
 SELECT id, part, has_due_delayed
@@ -38,7 +34,6 @@ FROM (
 ) found
 WHERE has_due_delayed OR first_due IS NOT NULL
 """  # noqa: S608
-RESET_PLANNER = f"SELECT {DEFAULT_SETTINGS}, {ALLOW_SORTS}"
 
 
 class Poll(NamedTuple):
@@ -61,9 +56,9 @@ def poll_queue(subscriptions: Sequence[int], marks: dict[Partition, int]) -> Pol
     rows = [{**partition._asdict(), "mark": mark} for partition, mark in marks.items()]
     with pipelined():
         read_limits = run_prepared(READ_LIMITS, {})
-        read_ready = run_prepared(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
-        if connection.in_atomic_block:  # otherwise the settings end with the pipeline
-            run_prepared(RESET_PLANNER, {})
+        # Otherwise the planner would read all deliveries of other subscriptions to find that an idle one has none.
+        with prefer_index_order():
+            read_ready = run_prepared(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
     limited, found = read_limits.fetchall(), read_ready.fetchall()
     for subscription, part, has_due_delayed in found:
         if has_due_delayed:

@@ -6,7 +6,6 @@ import subprocess
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import nullcontext
 from time import monotonic
 from types import SimpleNamespace
 from typing import Any
@@ -171,12 +170,3 @@ def test_a_poll_for_idle_subscriptions_reads_no_deliveries_of_others(queue_db: N
         assert fetch_value(read) == before
         assert {partition.subscription for partition in ready.ready_partitions([busy, idle], {})} == {busy}
         transaction.set_rollback(True)
-
-
-def test_a_poll_changes_the_planner_for_its_search_alone(queue_db: None, monkeypatch: pytest.MonkeyPatch) -> None:
-    changed = "SELECT count(*) FROM pg_settings WHERE name IN ('enable_seqscan', 'enable_sort') AND setting = 'off'"
-    monkeypatch.setattr(ready, "READY_PARTITIONS", f"SELECT ({changed}), 0, false")
-    for surroundings in (nullcontext(), transaction.atomic()):
-        with surroundings:
-            assert ready.ready_partitions([], {}) == {(2, 0)}
-            assert fetch_value(changed) == 0

@@ -25,6 +25,7 @@ from jobs.lib.database.pipeline import (
     fetch_by_index,
     fetch_in_index_order,
     pipelined,
+    prefer_index_order,
     run,
     run_prepared,
 )
@@ -72,6 +73,7 @@ __all__ = [
     "now",
     "outage",
     "pipelined",
+    "prefer_index_order",
     "ran_out_of_time",
     "require_postgres",
     "run",
