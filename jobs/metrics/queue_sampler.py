@@ -55,11 +55,16 @@ SELECT s.id, p.part, coalesce(depth, 0), coalesce(in_flight, 0), coalesce(suspec
 FROM jobs_subscription s CROSS JOIN LATERAL generate_series(0, s.partitions - 1) AS p (part)
 LEFT JOIN counted ON counted.subscription_id = s.id AND counted.part = p.part
 """  # noqa: S608
-COLUMNS = (
-    "subscription_id, part, depth, in_flight, suspect, retrying, delayed, unreceived, most_receives, oldest,"
-    " oldest_unreceived, due"
-)
-SAVE_SAMPLE = f"INSERT INTO jobs_census ({COLUMNS}) {COUNT}"
+FIGURES = "depth, in_flight, suspect, retrying, delayed, unreceived, most_receives, oldest, oldest_unreceived, due"
+COLUMNS = f"subscription_id, part, {FIGURES}"
+# Writes only the rows that have changed. Otherwise an idle server would vacuum and analyze the table after each count.
+SAVE_SAMPLE = f"""
+WITH sample ({COLUMNS}) AS ({COUNT}),
+gone AS (DELETE FROM jobs_census WHERE (subscription_id, part) NOT IN (SELECT subscription_id, part FROM sample))
+INSERT INTO jobs_census ({COLUMNS})
+SELECT {COLUMNS} FROM sample EXCEPT SELECT {COLUMNS} FROM jobs_census
+ON CONFLICT (subscription_id, part) DO UPDATE SET ({FIGURES}) = (SELECT {FIGURES} FROM (SELECT excluded.*) changed)
+"""  # noqa: S608
 # An empty partition gets no row, except the first, which shows that the subscription was counted in that minute.
 ADD_DEPTHS = """
 INSERT INTO jobs_minute AS m (minute, subscription_id, part, depth, due_seconds)
@@ -165,7 +170,6 @@ def _is_due() -> bool:
 
 
 def _count_deliveries(began: float) -> None:
-    database.execute("DELETE FROM jobs_census")
     database.execute(SAVE_SAMPLE, _count_parameters())
     at = database.fetch_value("SELECT clock_timestamp()")
     database.execute(ADD_DEPTHS, {"at": at})
@@ -175,7 +179,7 @@ def _count_deliveries(began: float) -> None:
 def _count_arrivals() -> None:
     """Adds what was published since the last time. The first call adds nothing and saves where the next one begins."""
     last = Sampler.objects.first()
-    [(now, until)] = database.fetch_tuples(COUNTABLE_UNTIL, [settings.METRICS_LATE_COMMIT.total_seconds()])
+    [(now, until)] = database.run(COUNTABLE_UNTIL, [settings.METRICS_LATE_COMMIT.total_seconds()]).fetchall()
     if last is None:
         database.execute(
             "INSERT INTO jobs_sampler (id, counted_at, took, arrivals_until) VALUES (1, %s, '0', %s)", [now, until]

@@ -6,14 +6,10 @@ import os
 import socket
 from collections.abc import Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from jobs.lib.database import execute, fetch_value
+from jobs.lib.database import execute, fetch_value, run
 from jobs.messages import dumps
-
-if TYPE_CHECKING:
-    pass
-
 
 REGISTER_PROCESS = """
 INSERT INTO jobs_process (kind, owner, started_at, beat_at, number)
@@ -37,7 +33,8 @@ def register_process(kind: str, owner: str) -> int:
 
 def record_heartbeat(kind: str, owner: str, facts: Mapping[str, Any] | None = None, number: int | None = None) -> float:
     """Saves a heartbeat and returns the database's time in seconds since 1970."""
-    return float(fetch_value(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number]))
+    [(beat_at,)] = run(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number]).fetchall()
+    return float(beat_at)
 
 
 def unregister_process(kind: str, owner: str) -> None:

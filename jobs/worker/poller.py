@@ -121,8 +121,9 @@ class PollThread(threading.Thread):
                 poller.rely_for(0)
                 poller.partitions.wake()
             raise
+        seconds = RELY_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds()
         for poller in pollers:
-            poller.rely_for(RELY_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds())
+            poller.rely_for(seconds)
 
 
 def poll_together(pollers: Sequence[Poller]) -> None:
