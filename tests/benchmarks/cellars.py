@@ -1,7 +1,7 @@
 """Measures the nightly valuation, the delay of alerts while it runs, and the import of a file.
 
-    python -m tests.benchmarks.cellars                   10,000 and 100,000 cellars; a quarter of an hour, 6 GB of disk
-    python -m tests.benchmarks.cellars --cellars 10000   one size; three minutes
+    python -m tests.benchmarks.cellars                   10,000 and 100,000 cellars; over 6 GB of disk
+    python -m tests.benchmarks.cellars --cellars 10000   one size
 
 A cellar has 100 rows of bottles (cellars_fill.py). The valuation takes turns with two bare statements
 (cellars_bare.py), and must come to the same totals as the tuned one. It runs with owners in one country and in eight,
