@@ -53,8 +53,9 @@ SELECT id FROM pricing_wine
 WHERE retired_at IS NULL AND visibility = 'public' AND id IN (SELECT wine_id FROM ({CHEAPER_OFFERS}) cheaper)
 """  # noqa: S608  (constants)
 # OFFSET 0 makes Postgres look up each wine by its index, and only those that it finds in pricing_wine.
+# The subquery hides the number of wines, which would raise the estimated cost to where Postgres compiles the plan.
 CHEAPER_OFFERS_AMONG = f"""
-SELECT cheaper.* FROM unnest(%(wines)s::text[]) given,
+SELECT cheaper.* FROM unnest((SELECT %(wines)s::text[])) given,
 LATERAL ({CHEAPER_OFFERS} AND offer.wine_id = given OFFSET 0) cheaper
 WHERE (SELECT retired_at IS NULL FROM pricing_wine WHERE id = cheaper.wine_id)
 """  # noqa: S608  (constants)

@@ -6,6 +6,7 @@ its drop. Only wines with a search document count, so no private ones.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -34,8 +35,10 @@ OLDER_OFFERS = """
 SELECT FROM pricing_anyoffer offer LEFT JOIN pricing_arrival own USING (wine_id, merchant_id, terms)
 WHERE offer.wine_id = arrival.wine_id AND (own.arrived_at > %(since)s) IS NOT TRUE
 """
+# HAVING checks each wine by its index. As a join, this takes seconds while all arrivals are of this week.
 NEW_IDS = f"""
-SELECT wine_id FROM pricing_arrival arrival WHERE arrived_at > %(since)s AND NOT EXISTS ({OLDER_OFFERS})
+SELECT wine_id FROM pricing_arrival arrival WHERE arrived_at > %(since)s
+GROUP BY wine_id HAVING NOT EXISTS ({OLDER_OFFERS})
 """  # noqa: S608  (constants)
 LARGEST_KEY = 10**8
 FILTERS = {
@@ -52,9 +55,11 @@ FILTERS = {
     ),
 }
 MINUTE = "date_trunc('minute', arrived_at AT TIME ZONE 'UTC')"  # as in the index pricing_arrival_minute
+# OFFSET 0 keeps Postgres from the index of times, by which it would read a whole price list for each wine.
 EARLIER_ARRIVALS = """
-SELECT FROM pricing_arrival WHERE wine_id = arrival.wine_id AND arrived_at > %(since)s
-AND (arrived_at, merchant_id, terms) < (arrival.arrived_at, arrival.merchant_id, arrival.terms)
+SELECT FROM (SELECT * FROM pricing_arrival WHERE wine_id = arrival.wine_id OFFSET 0) of_wine
+WHERE arrived_at > %(since)s
+  AND (arrived_at, merchant_id, terms) < (arrival.arrived_at, arrival.merchant_id, arrival.terms)
 """
 
 
@@ -96,7 +101,7 @@ FIRST_OF_FEW_PRODUCERS = f"""
 WITH candidate AS (
     SELECT wine_id FROM pricing_winedocument WHERE family_id = ANY (%(families)s::uuid[])
     UNION ALL
-    SELECT wine_id FROM unnest(%(words)s::text[]) word
+    SELECT wine_id FROM json_array_elements_text(%(words)s::json) word
     JOIN pricing_winedocument ON words @@ array_to_tsvector(ARRAY[word])::text::tsquery
 )
 {_select_first(among="wine_id = ANY (ARRAY(TABLE candidate))")}
@@ -107,7 +112,8 @@ family_id IN (TABLE my_family)
 OR EXISTS (SELECT FROM unnest(tsvector_to_array(words)) word WHERE (word IN (TABLE my_word)) IS TRUE)
 """
 FIRST_OF_MANY_PRODUCERS = f"""
-WITH my_family AS (SELECT unnest(%(families)s::uuid[])), my_word AS (SELECT unnest(%(words)s::text[]))
+WITH my_family AS (SELECT unnest(%(families)s::uuid[])),
+     my_word AS (SELECT json_array_elements_text(%(words)s::json))
 {_select_first(with_document=HAS_WORD_OR_FAMILY)}
 """
 
@@ -196,5 +202,6 @@ def _read_candidates(producers: MyProducers, length: int, *, now: datetime) -> l
     if not families and not words:
         return []
     statement = FIRST_OF_MANY_PRODUCERS if len(words) >= MANY_WORDS else FIRST_OF_FEW_PRODUCERS
-    values = {"families": families, "words": words, "since": now - WEEK, "length": length}
+    # Psycopg would take much longer to write thousands of words as an array.
+    values = {"families": families, "words": json.dumps(words), "since": now - WEEK, "length": length}
     return [_NamedWine(*row) for row in fetch_tuples(statement, values)]

@@ -22,8 +22,10 @@ STATEMENTS = (
     "DELETE FROM pricing_arrival",
     f"""
     INSERT INTO pricing_arrival (wine_id, merchant_id, terms, arrived_at)
-    SELECT wine_id, merchant_id, terms, occurred_at - substr(merchant_id, 5)::int * interval '1 hour'
-    FROM pricing_anyoffer WHERE {LOT} >= 100 - %(percent)s
+    SELECT wine_id, merchant_id, terms,
+           occurred_at - substr(merchant_id, 5)::int * interval '1 hour'
+           - CASE WHEN {LOT} >= 100 - %(percent)s THEN 0 ELSE 30 END * interval '1 day'
+    FROM pricing_anyoffer
     """,
 )
 
@@ -35,6 +37,7 @@ def replace_news(percent: int) -> str:
 
     from pricing.history import price_drops
     from pricing.models import Arrival
+    from pricing.times import WEEK
 
     with connection.cursor() as cursor:
         for statement in STATEMENTS:
@@ -42,5 +45,5 @@ def replace_news(percent: int) -> str:
         cursor.execute("VACUUM ANALYZE pricing_pricehistory, pricing_anyoffer, pricing_arrival")
         reduced = price_drops.find_biggest_drops(now=timezone.now())
         cursor.execute("VACUUM ANALYZE pricing_biggestdrop")
-    new = Arrival.objects.values("wine").distinct().count()
+    new = Arrival.objects.filter(arrived_at__gt=timezone.now() - WEEK).values("wine").distinct().count()
     return f"{reduced:,} reduced and {new:,} new wines"
