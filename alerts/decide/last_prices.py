@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
+from django.db import connections
 from django.db.backends.utils import CursorWrapper
 
 from alerts.decide.replay import OfferEvent, Offers, key_of, make_offer
@@ -73,3 +74,11 @@ def forget_last_prices(wine_ids: set[str]) -> None:
     """Makes matching start from the offers that these wines have now."""
     for model in (SeenPrice, SeenSpecialPrice):
         model.objects.filter(wine__in=wine_ids).delete()
+
+
+# Remove after 0.5.0, with SEARCHES_ARE_MATCHED.
+def mark_loaded_price(raw: bool, using: str, **_: object) -> None:
+    """Keeps searches from matching a price again because `loaddata` writes it."""
+    if raw:
+        with connections[using].cursor() as cursor:
+            cursor.execute(SEARCHES_ARE_MATCHED)
