@@ -100,6 +100,8 @@ def test_a_separate_role_needs_room_for_its_own_programs_that_are_running(db: No
     for owner, beat_at in (("host:1", now), ("host:2", now - timedelta(days=1))):
         Process.objects.create(kind="scheduler", owner=owner, started_at=beat_at, beat_at=beat_at)
     assert list_warnings() == []
+    Process.objects.filter(owner="host:2").update(beat_at=now - timedelta(seconds=1))
+    assert list_warnings() == [], "host:1 has replaced it, as after a crash or a restore"
     Process.objects.update(beat_at=now)
     [warning] = list_warnings()
     assert f"scheduler 14, monitor 1), but the CONNECTION LIMIT of the role {ROLE}_worker" in warning

@@ -39,9 +39,8 @@ def check_connections() -> Iterator[Finding]:
 def check_connection_budget() -> Iterator[Finding]:
     """Counts this host's web server, and the other programs on all hosts."""
     needs = count_needs()
-    running = Process.objects.filter(beat_at__gt=database.now() - settings.PROCESS_SILENT_AFTER)
     for kind in Process.Kind:
-        needs[str(kind.label)] *= max(running.filter(kind=kind).count(), 1)
+        needs[str(kind.label)] *= max(_count_running(kind), 1)
     if shares_sessions():
         message = f"Not compared with the limits of Postgres: a pooler shares up to {sum(needs.values())} connections."
         yield note("connection-limit", message, "Let the pooler accept that many (max_client_conn in PgBouncer).")
@@ -59,6 +58,13 @@ def check_connection_budget() -> Iterator[Finding]:
                 f"Raise that limit by {needed - limit.connections}, reduce WEB_CONCURRENCY or WEB_THREADS, or use a"
                 " pooler (docs/hosting/scaling.md).",
             )
+
+
+def _count_running(kind: Process.Kind) -> int:
+    """Leaves out processes that have been silent since another started: a crash or a restore has left their rows."""
+    recent = Process.objects.filter(kind=kind, beat_at__gt=database.now() - settings.PROCESS_SILENT_AFTER)
+    newest = recent.order_by("started_at").last()
+    return recent.filter(beat_at__gte=newest.started_at).count() if newest else 0
 
 
 def check_pooler() -> Iterator[Finding]:
