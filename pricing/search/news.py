@@ -73,24 +73,24 @@ def _select_first(*, among: str = "true", with_document: str = "true") -> str:
         SELECT family_id, rank, place FROM pricing_winedocument
         WHERE wine_id = news.wine_id AND offers > 0 AND ({with_document}) OFFSET 0
     ) document"""  # noqa: S608  (constants)
+    arrivals = f"""
+    SELECT *, {MINUTE} AS minute FROM pricing_arrival
+    WHERE {MINUTE} >= date_trunc('minute', %(since)s AT TIME ZONE 'UTC') AND {among} ORDER BY minute DESC
+    """  # noqa: S608  (constants)
+    new = f"""
+    SELECT '{NEW}' AS kind, -extract(epoch FROM minute) AS key, wine_id, family_id, rank, place
+    FROM (SELECT * FROM ({arrivals}) news, {document} ORDER BY minute DESC, rank, place OFFSET 0) arrival
+    WHERE arrived_at > %(since)s AND NOT EXISTS ({EARLIER_ARRIVALS}) AND NOT EXISTS ({OLDER_OFFERS} OFFSET 0)
+    ORDER BY minute DESC, rank, place LIMIT %(length)s
+    """  # noqa: S608  (constants)
+    reduced = f"""
+    SELECT '{REDUCED}' AS kind, -percent AS key, wine_id, family_id, rank, place
+    FROM (SELECT * FROM pricing_biggestdrop WHERE {among} ORDER BY percent DESC) news, {document}
+    ORDER BY percent DESC, rank, place LIMIT %(length)s
+    """  # noqa: S608  (constants)
     return f"""
-    SELECT kind, wine_id, name, producer, family_id FROM (
-        (SELECT '{NEW}' AS kind, -extract(epoch FROM minute) AS key, wine_id, family_id, rank, place FROM (
-            SELECT * FROM (
-                SELECT *, {MINUTE} AS minute FROM pricing_arrival
-                WHERE {MINUTE} >= date_trunc('minute', %(since)s AT TIME ZONE 'UTC') AND {among}
-                ORDER BY minute DESC
-            ) news, {document}
-            ORDER BY minute DESC, rank, place OFFSET 0
-         ) arrival
-         WHERE arrived_at > %(since)s
-           AND NOT EXISTS ({EARLIER_ARRIVALS} OFFSET 0) AND NOT EXISTS ({OLDER_OFFERS} OFFSET 0)
-         ORDER BY minute DESC, rank, place LIMIT %(length)s)
-        UNION ALL
-        (SELECT '{REDUCED}', -percent, wine_id, family_id, rank, place
-         FROM (SELECT * FROM pricing_biggestdrop WHERE {among} ORDER BY percent DESC) news, {document}
-         ORDER BY percent DESC, rank, place LIMIT %(length)s)
-    ) first, LATERAL (SELECT name, producer FROM pricing_wine WHERE id = wine_id OFFSET 0) wine
+    SELECT kind, wine_id, name, producer, family_id FROM (({new}) UNION ALL ({reduced})) first,
+    LATERAL (SELECT name, producer FROM pricing_wine WHERE id = wine_id OFFSET 0) wine
     ORDER BY key, rank, place
     """  # noqa: S608  (constants)
 
