@@ -160,7 +160,7 @@ def select_wines_of(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
     in_any_vintage = Wine.objects.filter(pk__in=select_chosen_wines(alerts.exclude(vintage_name="")))
     is_vintage = Exists(in_any_vintage.filter(family_id=OuterRef("family_id"), size_ml=OuterRef("size_ml")))
     vintages = Wine.objects.filter(IN_CATALOGUE, is_vintage).order_by().values_list("pk")
-    return select_chosen_wines(alerts).union(vintages)
+    return select_chosen_wines(alerts).union(vintages).order_by()
 
 
 def select_chosen_wines(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
@@ -168,4 +168,4 @@ def select_chosen_wines(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
     each_ticked = Func("similar_wine_ids", function="unnest", output_field=TextField())
     ticked = Wine.objects.filter(pk__in=alerts.filter(HAS_SIMILAR_WINES).values_list(each_ticked)).order_by()
     own = alerts.exclude(wine=None).order_by().values_list("wine").distinct()
-    return own.union(ticked.values_list(Coalesce("merged_into", "pk", output_field=TextField())))
+    return own.union(ticked.values_list(Coalesce("merged_into", "pk", output_field=TextField()))).order_by()

@@ -139,7 +139,8 @@ def _list_my_wine_ids(user_id: int) -> list[str]:
     """Returns the wines in the user's alerts and cellar, and then those that their searches have found: 2 queries."""
     watched = select_wines_of(Alert.live.filter(user_id=user_id))
     in_cellar = Bottle.objects.filter(cellar=cellar_id_of(user_id), quantity__gt=0, wine__isnull=False).order_by()
-    wine_ids = [wine_id for (wine_id,) in watched.union(in_cellar.values_list("wine_id"))[:MAX_WINES]]
+    both = watched.union(in_cellar.values_list("wine_id")).order_by()
+    wine_ids = [wine_id for (wine_id,) in both[:MAX_WINES]]
     found_ids = list_found_ids(user_id=user_id, limit=MAX_WINES - len(wine_ids))
     return list(dict.fromkeys([*wine_ids, *found_ids]))
 
