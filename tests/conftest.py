@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
+from hypothesis.internal.conjecture import providers
 
 from tests import offline, soak, time_limits
 
@@ -24,6 +25,10 @@ hypothesis_settings.register_profile(
     suppress_health_check=[HealthCheck.too_slow],
 )
 hypothesis_settings.load_profile("tests")
+if not soak.SOAK:
+    # Hypothesis also tries the constants of all imported modules, so earlier tests would change a test's examples.
+    # It has no setting for that.
+    pytest.MonkeyPatch().setattr(providers, "_get_local_constants", providers.Constants)
 offline.refuse_other_hosts()
 gc.disable()  # until all tests are collected: it would take a quarter of that time
 # Their jitter decides when something is due, such as on which day a shop is read.
