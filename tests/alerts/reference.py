@@ -230,14 +230,18 @@ class Reference:
         return reports
 
     def process(self, changes: list[OfferChange], now: datetime) -> list[ExpectedReport]:
-        reports = []
+        """All changes come before the emails. So an alert reports a wine once, at the price that is then its best."""
+        waiting = {}
         for change in changes:
             self.history[change.wine].append(change)
             for model in self.models[change.wine]:
                 if model.alert.shop in ("", change.shop):
                     model.apply(change, now)
-                    reports += _report(change.wine, model, now)
-        return reports
+                    for report in _report(change.wine, model, now):
+                        waiting[id(model)] = (model, report)
+        for model, _ in waiting.values():
+            model.note_email(now)
+        return [report._replace(cents=model.best) for model, report in waiting.values()]
 
     def send_held_back(self, now: datetime) -> list[ExpectedReport]:
         return [each for wine, models in self.models.items() for model in models for each in _report(wine, model, now)]

@@ -169,6 +169,8 @@ def _with_cooldown(_no_cooldown, settings):
 @example(steps=[("change", A, 9_000), ("snooze", "target", WEEK)])
 @example(steps=[("change", A, 9_000), ("change", A, 10_000), ("change", A, 9_000), ("lapse", A), ("change", A, 9_000)])
 @example(steps=[("change", A, 9_501), ("change", B, 10_000), ("wait", WEEK), ("lapse", A), ("change", A, 9_500)])
+# An email that has not left yet gets the better price of another shop.
+@example(steps=[("lag", [(B, 9_500), (A, 9_025)], 200)])
 def test_alerts_match_the_reference_for_random_histories(steps):
     with new_history() as history:
         for step in steps:
