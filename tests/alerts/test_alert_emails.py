@@ -31,7 +31,9 @@ def outbox() -> Iterator[None]:
 
 def only_mail() -> EmailMessage:
     (sent,) = mail.outbox
-    parsed = message_from_bytes(sent.message().as_bytes(), policy=policy.default)
+    # A subject may begin on the next line. Older Pythons would read that line's indentation as a part of it.
+    content = sent.message().as_bytes().replace(b"Subject:\n ", b"Subject: ")
+    parsed = message_from_bytes(content, policy=policy.default)
     assert isinstance(parsed, EmailMessage)
     return parsed
 
