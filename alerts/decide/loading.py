@@ -16,7 +16,7 @@ from alerts.decide.last_prices import LAST_PRICES, fetch_last_prices
 from alerts.decide.replay import Event, Look, Offers, make_offer, replay
 from jobs.lib.database import by_index, pipelined, run
 from pricing.constants import PRICE_CURRENCY
-from pricing.events import lapse_time
+from pricing.events import AFTER_LAPSE_ATTRIBUTE, lapse_time
 from pricing.offers.arrivals import load_arrivals
 from pricing.offers.store import SHOP_OFFERS
 from pricing.shopper import CONDITIONS, OfferConditions, OfferKey
@@ -56,7 +56,10 @@ def load_context(
         last_prices = run(LAST_PRICES, {"wines": wine_ids if in_order else []})
         decided = run(DECIDED_EVENTS, {"events": [event.event_id for event in events]})
     current, conditions = _fetch_offers(offers)
-    replayed, offers_after = replay(events, last_prices=fetch_last_prices(last_prices), current=current)
+    after_lapse = {event_id for event_id, of_event in attributes.items() if AFTER_LAPSE_ATTRIBUTE in of_event}
+    replayed, offers_after = replay(
+        events, last_prices=fetch_last_prices(last_prices), current=current, after_lapse=after_lapse
+    )
     arrivals = load_arrivals(wine_ids, since=timezone.now() - WEEK)
     for each in replayed:
         each.lapse_time = lapse_time(attributes.get(each.event.event_id, {}))

@@ -19,7 +19,7 @@ def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: 
     if alert.follows_best_price and wine.absence is not None:
         memory = _raise_highest(memory, wine.lapsed_price)  # it would have been the best price
     if wine.lapsed_price is not None and _knew_lapsed_offer(alert, memory, wine, wine.lapsed_price):
-        memory = _continue_after_lapse(alert, memory, wine, wine.lapsed_price)
+        memory = _continue_after_lapse(alert, memory, wine, wine.lapsed_price, rules)
     elif not alert.follows_best_price:
         return memory
     elif wine.cause is WineCause.CORRECTION:
@@ -100,15 +100,18 @@ def _knew_lapsed_offer(alert: AlertTerms, memory: WineMemory, wine: WineSituatio
 
 
 def _continue_after_lapse(
-    alert: AlertTerms, memory: WineMemory, wine: WineSituation, lapsed_price: Decimal
+    alert: AlertTerms, memory: WineMemory, wine: WineSituation, lapsed_price: Decimal, rules: RepeatRules
 ) -> WineMemory:
     """Goes on as if the offer had stayed. A dearer one that stood in for it was no rise."""
     if not alert.follows_best_price:
-        return memory._replace(is_met=True)
+        return memory if memory.recheck_at else memory._replace(is_met=True)
     highest, meanwhile = memory.highest, wine.earlier_price or lapsed_price
-    if highest is None or lapsed_price < meanwhile <= highest:
-        highest = min(lapsed_price, meanwhile)
-    return _note(memory, highest)
+    if highest is None:
+        return _note(memory, min(lapsed_price, meanwhile))
+    may_be_of_stand_in = lapsed_price < meanwhile <= highest
+    # A highest price above the stand-in's may be older than the lapse. It stays, unless the return would seem a drop.
+    can_stay = meanwhile < highest and lapsed_price > rules.drop_level(highest)
+    return _note(memory, lapsed_price if may_be_of_stand_in and not can_stay else highest)
 
 
 def _note(memory: WineMemory, price: Decimal, *, offer_id: str = "") -> WineMemory:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from decimal import Decimal
@@ -215,9 +215,16 @@ class EventContext:
 
 
 def replay(
-    events: Sequence[Event], *, last_prices: Mapping[str, Offers], current: Mapping[str, Offers]
+    events: Sequence[Event],
+    *,
+    last_prices: Mapping[str, Offers],
+    current: Mapping[str, Offers],
+    after_lapse: Container[str] = (),
 ) -> tuple[list[EventContext], dict[str, Offers]]:
-    """Returns each event with the offers up to it, and the offers after the last event."""
+    """Returns each event with the offers up to it, and the offers after the last event.
+
+    `after_lapse`: the IDs of the events with which a lapsed offer sells out. It has been without stock since the lapse.
+    """
     changes = [event for event in events if not isinstance(event, Look)]
     processed, others = offers_before(changes, last_prices=last_prices, current=current)
     contexts = []
@@ -230,6 +237,8 @@ def replay(
         offers = {**earlier, **processed[event.wine_id]}
         before = offers.get(key_of(event))
         after = offer_after(event, before)
+        if event.event_id in after_lapse and before and before.withdrawn_at:
+            after = replace(before, event_id=after.event_id)
         if before is None or before.seen_at <= event.occurred_at:  # a redriven event may be older
             offers[key_of(event)] = after
         processed[event.wine_id] = offers

@@ -54,7 +54,8 @@ def decide(
     was_met = memory.is_met
     memory = remember(alert, memory, wine, rules)
     if not _meets(alert, memory, wine):
-        return _decide_not_met(alert, memory, wine, was_met=was_met)
+        recheck_at = now + rules.between_repeats if _waits_through_lapse(alert, memory, wine) else None
+        return _decide_not_met(alert, memory._replace(recheck_at=recheck_at), wine, was_met=was_met)
     offer = wine.offer
     if offer is None or not alert.accepts(offer.price):
         return AlertDecision(memory)
@@ -79,8 +80,15 @@ def _meets(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
     return wine.offer is not None and wine.offer.is_new_low
 
 
+def _waits_through_lapse(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
+    """A return that was held back stays news while we cannot read its shop. It is over when the wine sells out."""
+    is_held_back = alert.kind is AlertKind.BACK and memory.recheck_at is not None
+    has_sold_out = wine.cause is WineCause.SOLD_OUT and wine.absence is None
+    return is_held_back and not has_sold_out and wine.cause is not WineCause.CORRECTION
+
+
 def _decide_not_met(alert: AlertTerms, memory: WineMemory, wine: WineSituation, *, was_met: bool) -> AlertDecision:
-    memory = memory._replace(is_met=False, recheck_at=None, offer_id="" if was_met else memory.offer_id)
+    memory = memory._replace(is_met=False, offer_id="" if was_met else memory.offer_id)
     if wine.cause is WineCause.CHECK:
         return AlertDecision(memory, reasons.not_met_yet(alert, wine), DecisionOutcome.ARMED)
     return AlertDecision(memory, reasons.no_longer_met(alert, wine) if was_met else "", DecisionOutcome.ARMED)

@@ -23,6 +23,7 @@ from pricing.callbacks import StockCount
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.events import (
+    AFTER_LAPSE_ATTRIBUTE,
     LAPSE_ATTRIBUTE,
     LATE_PRICE_OBSERVED,
     NO_ATTRIBUTES,
@@ -337,6 +338,8 @@ class OfferChanges:
         self._set_offer(key, ended)
         if ended.withdrawn_at in (None, offer.withdrawn_at):
             return None
+        if offer.withdrawn_at:
+            attributes = {**attributes, AFTER_LAPSE_ATTRIBUTE: "yes"}
         return self._publish_availability(OFFER_WITHDRAWN, key, offer, ended.seen_at, attributes, why=why)
 
     def _set_offer(self, key: WineTerms, offer: OfferState) -> None:

@@ -33,6 +33,7 @@ class OfferChange(NamedTuple):
     is_lapse: bool = False
     is_first_import: bool = False
     is_replaced: bool = False  # by a later change, before this one was matched
+    age: timedelta = timedelta(0)  # when it is matched
 
 
 class ExpectedReport(NamedTuple):
@@ -72,7 +73,7 @@ class WineModel:
             self.offers[change.shop] = change
         elif change.is_lapse:
             self.lapsed[change.shop] = before[change.shop]
-        self.notice(change, before, now)
+        self.notice(change, before, now - change.age)
         if change.cents:
             self.earlier.append(change)
 
@@ -109,6 +110,7 @@ class PriceModel(WineModel):
     highest = 0  # since the last email
     highest_without_lapses = 0
     sold_out_at: datetime | None = None
+    last_offer_ended_at: datetime | None = None
 
     @property
     def best_without_lapses(self) -> int:
@@ -129,8 +131,11 @@ class PriceModel(WineModel):
         self.sold_out_at = None
 
     def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
+        if change.cents is None and change.shop in shops_before:
+            self.last_offer_ended_at = max(self.last_offer_ended_at or now, now)
         if self.best is None:
-            self.sold_out_at = self.sold_out_at or now
+            self.sold_out_at = self.last_offer_ended_at
+            self.news = "" if self.news == "new shop" else self.news
             return
         if not change.is_first_import or self.alert.target:
             self.news = self._find_news(change, shops_before, now) or self.news
@@ -142,10 +147,12 @@ class PriceModel(WineModel):
 
     def _find_news(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> str:
         is_newly_listed = all(each.shop != change.shop for each in self.earlier)
-        if self.last_best is None or (is_newly_listed and not shops_before):
+        if self.last_best is None:
             return "arrival"
         if self.sold_out_at and now - self.sold_out_at >= MONTH:
             return "return after a month"
+        if is_newly_listed and not shops_before:
+            return self.news or "new shop"
         # A crossing that the cooldown held back is still news when the wine returns.
         before = self.last_best if shops_before else self.highest
         if self._is_within(self.best) and not self._is_within(before):

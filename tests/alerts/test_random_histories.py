@@ -91,10 +91,11 @@ class History:
         changes = []
         for number, (shop, cents) in enumerate(prices):
             if cents != self.prices.get(shop):
-                self._send(shop, cents, self.clock.now - timedelta(seconds=len(prices) - number))
+                age = timedelta(seconds=len(prices) - number)
+                self._send(shop, cents, self.clock.now - age)
                 self.prices[shop] = cents
                 changes = [each._replace(is_replaced=True) if each.shop == shop else each for each in changes]
-                changes.append(OfferChange(self.wine.pk, shop, cents))
+                changes.append(OfferChange(self.wine.pk, shop, cents, age=age))
         maintenance.limit(name="alert-matching", batch=batch)
         self._compare(self.reference.process(changes, self.clock.now))
 
@@ -171,6 +172,11 @@ def _with_cooldown(_no_cooldown, settings):
 @example(steps=[("change", A, 9_501), ("change", B, 10_000), ("wait", WEEK), ("lapse", A), ("change", A, 9_500)])
 # An email that has not left yet gets the better price of another shop.
 @example(steps=[("lag", [(B, 9_500), (A, 9_025)], 200)])
+# A return that is held back outlasts a lapse, also if it is due meanwhile.
+@example(steps=[("change", A, 9_000), ("change", A, None), ("change", A, 9_000), ("lapse", A), ("change", A, 9_000)])
+@example(steps=[("snooze", "back", WEEK), ("change", A, 9_000), ("lapse", A), ("wait", MONTH), ("change", A, 9_000)])
+# A lapse does not move the price from which a drop is measured.
+@example(steps=[("change", B, 10_001), ("change", B, 9_990), ("change", A, 10_000), ("lapse", B), ("change", B, 9_500)])
 def test_alerts_match_the_reference_for_random_histories(steps):
     with new_history() as history:
         for step in steps:

@@ -6,7 +6,7 @@ The reference model gets what the shops showed whenever we read them, and says w
 import random
 from collections import Counter
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 import pytest
 
@@ -96,6 +96,7 @@ class Shop:
     source_id: int = 0
     days_of_trouble: int = 0
     days_tried_in_vain: int = 0
+    read_at: datetime | None = None
     seen: dict[str, int] = field(default_factory=dict)  # the offers that count
     times_missing: dict[str, int] = field(default_factory=dict)
 
@@ -135,9 +136,10 @@ class Shop:
         self.seen = listed
         return changes
 
-    def lapse(self):
+    def lapse(self, now):
+        """The offers end when we last saw them."""
         lapsed, self.seen = self.seen, {}
-        return [OfferChange(wine, self.name, None, is_lapse=True) for wine in lapsed]
+        return [OfferChange(wine, self.name, None, is_lapse=True, age=now - self.read_at) for wine in lapsed]
 
 
 class SimulatedYear:
@@ -174,7 +176,7 @@ class SimulatedYear:
                 plans[self.day]()
 
     def follow_shop(self, name, system, bottles):
-        shop = Shop(name, self.open_shop(system, count=0, name=name), bottles)
+        shop = Shop(name, self.open_shop(system, count=0, name=name), bottles, read_at=self.clock.now)
         shop.publish()
         shop.source_id = follow(shop.server).pk
         self.shops.append(shop)
@@ -227,7 +229,7 @@ class SimulatedYear:
             FetchHost.objects.update(free_at=self.clock.now, next_start_at=self.clock.now, requests=0)
             check_any(shop.source_id)
             if not shop.days_of_trouble:
-                shop.days_tried_in_vain = 0
+                shop.days_tried_in_vain, shop.read_at = 0, self.clock.now
                 return True
         shop.days_tried_in_vain += bool(shop.days_of_trouble)
         return False
@@ -239,7 +241,7 @@ class SimulatedYear:
         assert not has_offers or shop.days_tried_in_vain < 25, f"day {self.day}: a dead shop still has offers"
         if shop.seen and not has_offers:
             self.happened["lapse"] += 1
-            self.compare(self.reference.process(shop.lapse(), self.clock.now))
+            self.compare(self.reference.process(shop.lapse(self.clock.now), self.clock.now))
 
     def compare(self, reports, *, is_one_list=True):
         emails = take_emails()

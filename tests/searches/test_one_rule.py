@@ -143,6 +143,16 @@ def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts
     assert everybody_hears() == "£40.00"
 
 
+@pytest.mark.parametrize(("lapsed", "sold_out", "expected"), [(30, 0, "£40.00"), (15, 15, "£40.00"), (15, 14, None)])
+def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sold_out, expected):
+    for is_lapse, days in ((True, lapsed), (False, sold_out)):
+        end_offer(wine, is_lapse=is_lapse)
+        assert everybody_hears() is None
+        let_pass(days)
+    offer(wine, 40)
+    assert everybody_hears() == expected
+
+
 def test_a_return_is_reported_after_a_month(wine, alerts):
     for days, expected in [(29, None), (30, "£40.00")]:
         end_offer(wine)
