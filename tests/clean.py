@@ -13,6 +13,7 @@ from django.db.backends.utils import CursorWrapper
 from django.test import TransactionTestCase
 
 from jobs.apps import sync_after_migrate
+from jobs.queue.flush import finish_flush
 
 # Rows that a migration creates and no test changes, and a log that cannot be emptied.
 LASTING = ["django_content_type", "django_migrations", "auth_permission", "jobs_audit"]
@@ -46,6 +47,7 @@ def empty_database() -> None:
             "; ".join(["SET LOCAL session_replication_role = replica", *statements])
         )  # replication mode skips foreign keys, so any order works
     if not as_declared:
+        finish_flush()  # or a long run uses up the ids of subscriptions
         sync_after_migrate()
         with connection.cursor() as cursor:
             declared = declared_state(cursor)
