@@ -17,6 +17,8 @@ from tests.benchmarks.traffic import PER_SECOND, RunningSite, summarize
 
 FILL = "tests.benchmarks.searches_fill"
 SENT = "SELECT event_id, extract(epoch FROM settled_at)::float8 FROM alerts_notification WHERE state = 'sent'"
+# A notification is unwanted if its price has risen again before the email left.
+UNSENT = "SELECT count(*) FROM alerts_notification WHERE state NOT IN ('sent', 'unwanted')"
 
 
 def cost_per_price(running: RunningSite, seconds: float) -> dict[str, float]:
@@ -35,7 +37,7 @@ def email_delays(running: RunningSite, seconds: float) -> list[float]:
     sent = running.send(PER_SECOND, seconds)
     traffic.drain()
     accepted = {event_id: at for sender in sent for event_id, at in sender.events.items()}
-    [(unsent,)] = server.execute("SELECT count(*) FROM alerts_notification WHERE state <> 'sent'", site.DATABASE)
+    [(unsent,)] = server.execute(UNSENT, site.DATABASE)
     [(dead_letters,)] = server.execute("SELECT count(*) FROM jobs_deadletter", site.DATABASE)
     if unsent or dead_letters:
         raise RuntimeError(f"{unsent} notifications were not sent, and there are {dead_letters} dead letters")
