@@ -120,6 +120,7 @@ class WineSituation(NamedTuple):
     offer              the offer that an email would name
     best_price         None without stock
     earlier_price      the best price before the event, or the last one before the wine sold out
+    earlier_price_at   when its shop set that price
     absence            how long it had been without stock before the event. None if it was in stock
     lowered_to         the price of the event's offer, if its shop has lowered it or put it on sale
     is_about_best      whether the event's offer is the best one, or was until now
@@ -136,6 +137,7 @@ class WineSituation(NamedTuple):
     offer: OfferAfterEvent | None = None
     best_price: Decimal | None = None
     earlier_price: Decimal | None = None
+    earlier_price_at: datetime | None = None
     absence: timedelta | None = None
     lowered_to: Decimal | None = None
     is_about_best: bool = True

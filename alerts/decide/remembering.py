@@ -108,9 +108,10 @@ def _continue_after_lapse(
     highest, meanwhile = memory.highest, wine.earlier_price or lapsed_price
     if highest is None:
         return _note(memory, min(lapsed_price, meanwhile))
-    may_be_of_stand_in = lapsed_price < meanwhile <= highest
-    # A highest price above the stand-in's may be older than the lapse. It stays, unless the return would seem a drop.
-    can_stay = meanwhile < highest and lapsed_price > rules.drop_level(highest)
+    was_repriced = wine.lapsed_at and wine.earlier_price_at and wine.earlier_price_at > wine.lapsed_at
+    may_be_of_stand_in = lapsed_price < meanwhile and (meanwhile <= highest or was_repriced)
+    # A price other than the stand-in's may be older than the lapse. It stays, unless the return would seem a drop.
+    can_stay = meanwhile != highest and lapsed_price > rules.drop_level(highest)
     return _note(memory, lapsed_price if may_be_of_stand_in and not can_stay else highest)
 
 

@@ -69,6 +69,7 @@ def _add_change(
     ends_lapse = event.lapse_time is not None and not event.is_withdrawal
     return wine._replace(
         earlier_price=earlier and offers.price(earlier.state, currency),
+        earlier_price_at=earlier and earlier.state.occurred_at,
         absence=absence,
         lowered_to=None if event.is_withdrawal or is_not_lower else price,
         is_about_best=is_of(event, subject) or is_of(event, earlier),

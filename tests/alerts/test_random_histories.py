@@ -177,6 +177,17 @@ def _with_cooldown(_no_cooldown, settings):
 @example(steps=[("snooze", "back", WEEK), ("change", A, 9_000), ("lapse", A), ("wait", MONTH), ("change", A, 9_000)])
 # A lapse does not move the price from which a drop is measured.
 @example(steps=[("change", B, 10_001), ("change", B, 9_990), ("change", A, 10_000), ("lapse", B), ("change", B, 9_500)])
+# Nor does an offer that stands in for the lapsed one, and rises in steps.
+@example(
+    steps=[
+        ("change", A, 9_000),
+        ("lapse", A),
+        ("change", B, 10_001),
+        ("change", B, 12_000),
+        ("wait", WEEK),
+        ("change", A, 9_000),
+    ]
+)
 def test_alerts_match_the_reference_for_random_histories(steps):
     with new_history() as history:
         for step in steps:
