@@ -71,6 +71,11 @@ class WineMemory(NamedTuple):
     offer_id: str = ""
     is_new: bool = False
 
+    @property
+    def has_unsent_news(self) -> bool:
+        """Whether the wine has come to meet the alert, and a snooze or a lapse delays the email."""
+        return not self.is_met and self.recheck_at is not None
+
 
 class WineCause(StrEnum):
     """Why we look at a wine."""

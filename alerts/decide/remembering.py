@@ -41,7 +41,7 @@ def _follow_shops(alert: AlertTerms, memory: WineMemory, wine: WineSituation, ru
         return memory._replace(is_met=False) if was_outside else memory
     if wine.absence >= rules.long_absence:
         return memory._replace(is_met=False, highest=None, emailed_price=None, emailed_at=None)
-    was_known = memory.highest is not None and alert.accepts(memory.highest)
+    was_known = memory.highest is not None and alert.accepts(memory.highest) and not memory.has_unsent_news
     return memory._replace(is_met=was_known and wine.cause is WineCause.RETURN)
 
 
@@ -84,7 +84,7 @@ def _follow_correction(alert: AlertTerms, memory: WineMemory, wine: WineSituatio
     if memory.is_met and memory.offer_id and has_lost_price:
         memory = WineMemory()
     if memory.recheck_at:
-        return memory  # a drop is waiting
+        return memory  # news is waiting
     is_no_news = memory.is_met or (alert.kind is AlertKind.ANY and not is_unreported_arrival)
     return _note(memory, wine.best_price) if is_no_news and wine.best_price is not None else memory
 
@@ -105,6 +105,8 @@ def _continue_after_lapse(
     """Goes on as if the offer had stayed. A dearer one that stood in for it was no rise."""
     if not alert.follows_best_price:
         return memory if memory.recheck_at else memory._replace(is_met=True)
+    if memory.has_unsent_news:
+        return memory
     highest, meanwhile = memory.highest, wine.earlier_price or lapsed_price
     if highest is None:
         return _note(memory, min(lapsed_price, meanwhile))

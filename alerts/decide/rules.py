@@ -81,8 +81,10 @@ def _meets(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
 
 
 def _waits_through_lapse(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
-    """A return that was held back stays news while we cannot read its shop. It is over when the wine sells out."""
-    is_held_back = alert.kind is AlertKind.BACK and memory.recheck_at is not None
+    """What was held back stays news while we cannot read its shop. It is over when the wine sells out."""
+    if wine.best_price is not None and wine.cause is not WineCause.LAPSE:
+        return False
+    is_held_back = memory.recheck_at is not None if alert.kind is AlertKind.BACK else memory.has_unsent_news
     has_sold_out = wine.cause is WineCause.SOLD_OUT and wine.absence is None
     return is_held_back and not has_sold_out and wine.cause is not WineCause.CORRECTION
 
@@ -109,6 +111,8 @@ def _decide_on_price(
     if not wine.is_about_best and not is_lowered:
         return AlertDecision(memory)
     if not _reaches(offer.price, level):
+        if alert.target and memory.emailed_price and not memory.offer_id:
+            memory = memory._replace(offer_id=offer.event_id)  # or the next check would report a quiet return
         return AlertDecision(memory._replace(recheck_at=None), reasons.not_dropped(alert, memory, offer.price, wine))
 
     depends_on_rate = _depends_on_rate(alert, memory, offer)
@@ -117,6 +121,8 @@ def _decide_on_price(
     if depends_on_rate and not is_lowered:
         return AlertDecision(memory, reasons.ONLY_EXCHANGE_RATE)
     if snoozed := reasons.snoozed(alert, now):
+        if alert.follows_best_price and not memory.is_met:
+            memory = memory._replace(recheck_at=alert.snoozed_until)
         return AlertDecision(memory, snoozed)
     if held_back := _hold_back(alert, memory, wine, offer.price, now, rules):
         return held_back

@@ -36,8 +36,10 @@ def look_at(wines: AlertWines, cause: WineCause, *, now: datetime) -> None:
 
 
 def recheck_held_back_wines(*, now: datetime) -> int:
-    """Reports drops that were held back, if they have lasted. Returns the number of wines that it has looked at."""
-    return recheck_matches(AlertMatch.objects.filter(recheck_at__lte=now), now=now)
+    """Reports news that was held back, if it still stands. Returns the number of wines that it has looked at."""
+    due = AlertMatch.objects.filter(recheck_at__lte=now)
+    # The check of a pending alert reports all its wines together.
+    return recheck_matches(due.exclude(alert__state=Alert.State.PENDING), now=now)
 
 
 @transaction.atomic

@@ -135,7 +135,7 @@ class PriceModel(WineModel):
             self.last_offer_ended_at = max(self.last_offer_ended_at or now, now)
         if self.best is None:
             self.sold_out_at = self.last_offer_ended_at
-            self.news = "" if self.news == "new shop" else self.news
+            self.news = "" if self.news == "new shop" and not change.is_lapse else self.news
             return
         if not change.is_first_import or self.alert.target:
             self.news = self._find_news(change, shops_before, now) or self.news

@@ -74,7 +74,6 @@ class History:
         self._compare([])
 
     def take(self, step, *arguments):
-        note(f"{step} {arguments}")
         self.wait(MINUTE)
         getattr(self, step)(*arguments)
 
@@ -191,5 +190,26 @@ def _with_cooldown(_no_cooldown, settings):
 def test_alerts_match_the_reference_for_random_histories(steps):
     with new_history() as history:
         for step in steps:
+            note(str(step))
             history.take(*step)
         history.wait(MONTH)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("before", "during"),
+    [
+        pytest.param([], [("change", A, 9_000), ("lapse", A)], id="arrival"),
+        pytest.param([], [("change", A, 9_000), ("lapse", A), ("wait", MONTH)], id="the snooze ends first"),
+        pytest.param([("change", A, 10_001)], [("change", A, 10_000), ("lapse", A)], id="crossing"),
+        pytest.param([("change", B, 10_001)], [("change", A, 10_000), ("lapse", A)], id="with a stand-in"),
+        pytest.param([("change", A, 10_000)], [("lapse", A), ("change", B, 10_000)], id="new shop"),
+        pytest.param([("change", A, 10_000)], [("lapse", A)], id="no news"),
+        pytest.param([("change", A, 10_000)], [("change", A, None)], id="a return is no news"),
+    ],
+)
+def test_the_news_of_a_snooze_outlasts_a_lapse(before, during):
+    snoozes = [("snooze", owner, WEEK) for owner in ("target", "any", "search", "any-search")]
+    with new_history() as history:
+        for step in [*before, *snoozes, *during, ("change", A, 10_000), ("wait", WEEK)]:
+            history.take(*step)
