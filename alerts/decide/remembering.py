@@ -96,7 +96,7 @@ def _knew_lapsed_offer(alert: AlertTerms, memory: WineMemory, wine: WineSituatio
         return False
     if alert.kind is AlertKind.LOW:
         return memory.emailed_price is not None and lapsed_price <= memory.emailed_price
-    return alert.kind is AlertKind.BACK or alert.accepts(lapsed_price)
+    return True
 
 
 def _continue_after_lapse(
@@ -107,14 +107,25 @@ def _continue_after_lapse(
         return memory if memory.recheck_at else memory._replace(is_met=True)
     if memory.has_unsent_news:
         return memory
-    highest, meanwhile = memory.highest, wine.earlier_price or lapsed_price
-    if highest is None:
-        return _note(memory, min(lapsed_price, meanwhile))
+    earlier_price = min(lapsed_price, wine.earlier_price or lapsed_price)
+    highest = memory.highest or earlier_price
+    if _is_price_of_stand_in(highest, wine, lapsed_price, rules):
+        highest = lapsed_price
+    if alert.accepts(lapsed_price):
+        return _note(memory, highest)
+    return _follow_shops(alert, memory._replace(highest=highest), wine._replace(earlier_price=earlier_price), rules)
+
+
+def _is_price_of_stand_in(highest: Decimal, wine: WineSituation, lapsed_price: Decimal, rules: RepeatRules) -> bool:
+    """Returns whether the highest price counts as that of a dearer offer, which was the best only during the lapse."""
+    stand_in = wine.earlier_price
+    if stand_in is None or stand_in <= lapsed_price:
+        return False
     was_repriced = wine.lapsed_at and wine.earlier_price_at and wine.earlier_price_at > wine.lapsed_at
-    may_be_of_stand_in = lapsed_price < meanwhile and (meanwhile <= highest or was_repriced)
+    if highest < stand_in and not was_repriced:
+        return False
     # A price other than the stand-in's may be older than the lapse. It stays, unless the return would seem a drop.
-    can_stay = meanwhile != highest and lapsed_price > rules.drop_level(highest)
-    return _note(memory, lapsed_price if may_be_of_stand_in and not can_stay else highest)
+    return highest == stand_in or lapsed_price <= rules.drop_level(highest)
 
 
 def _note(memory: WineMemory, price: Decimal, *, offer_id: str = "") -> WineMemory:

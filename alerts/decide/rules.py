@@ -61,7 +61,14 @@ def decide(
         return AlertDecision(memory)
     if alert.kind is AlertKind.BACK:
         return _decide_in_stock(alert, memory, wine, offer, now, rules, was_met=was_met)
-    return _decide_on_price(alert, memory, wine, offer, now, rules)
+    decision = _decide_on_price(alert, memory, wine, offer, now, rules)
+    return decision._replace(memory=_note_offer(alert, decision.memory, offer))
+
+
+def _note_offer(alert: AlertTerms, memory: WineMemory, offer: OfferAfterEvent) -> WineMemory:
+    """Notes an offer that meets the target again without an email. Otherwise a check would take it for news."""
+    is_met_again = alert.target and memory.is_met and memory.emailed_price and not memory.offer_id
+    return memory._replace(offer_id=offer.event_id) if is_met_again else memory
 
 
 def _knows_already(memory: WineMemory, wine: WineSituation) -> bool:
@@ -111,8 +118,6 @@ def _decide_on_price(
     if not wine.is_about_best and not is_lowered:
         return AlertDecision(memory)
     if not _reaches(offer.price, level):
-        if alert.target and memory.emailed_price and not memory.offer_id:
-            memory = memory._replace(offer_id=offer.event_id)  # or the next check would report a quiet return
         return AlertDecision(memory._replace(recheck_at=None), reasons.not_dropped(alert, memory, offer.price, wine))
 
     depends_on_rate = _depends_on_rate(alert, memory, offer)

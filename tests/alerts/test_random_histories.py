@@ -167,6 +167,7 @@ def _with_cooldown(_no_cooldown, settings):
 @given(steps=st.lists(STEPS, min_size=12, max_size=24))
 # The end of a snooze is no news, a lapse loses no drop that waits, and the shop that stands in is no rise.
 @example(steps=[("change", A, 9_000), ("snooze", "target", WEEK)])
+@example(steps=[("change", A, 9_990), ("change", A, 10_001), ("change", A, 10_000), ("snooze", "target", COOLDOWN)])
 @example(steps=[("change", A, 9_000), ("change", A, 10_000), ("change", A, 9_000), ("lapse", A), ("change", A, 9_000)])
 @example(steps=[("change", A, 9_501), ("change", B, 10_000), ("wait", WEEK), ("lapse", A), ("change", A, 9_500)])
 # An email that has not left yet gets the better price of another shop.
@@ -185,6 +186,16 @@ def _with_cooldown(_no_cooldown, settings):
         ("change", B, 12_000),
         ("wait", WEEK),
         ("change", A, 9_000),
+    ]
+)
+# The same holds for an offer that lapsed above the target.
+@example(
+    steps=[
+        ("change", A, 9_990),
+        ("change", A, 10_001),
+        ("lapse", A),
+        ("change", B, 15_000),
+        ("change", A, 10_000),
     ]
 )
 def test_alerts_match_the_reference_for_random_histories(steps):

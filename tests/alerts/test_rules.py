@@ -186,7 +186,7 @@ def test_the_cooldown_allows_only_a_further_drop(cause, kind, hours, price, expe
 def test_a_snoozed_alert_sends_no_email_and_keeps_waiting(kind):
     until, situation = NOW + timedelta(seconds=1), wine("146", is_new_low=True)
     decision = decision_on(kind, WAITING, situation, snoozed_until=until)
-    assert (decision.memory, decision.reason) == (WineMemory(recheck_at=until if kind == "back" else None), "Snoozed.")
+    assert (decision.memory, decision.reason) == (WineMemory(recheck_at=None if kind == "low" else until), "Snoozed.")
     assert result(kind, WAITING, situation, snoozed_until=NOW) == (True, EMAILED)
 
 
