@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
 from typing import Any
+from unittest import mock
 
 from django.db import Error as DatabaseError
 from django.db import OperationalError, connection, connections
@@ -161,7 +162,8 @@ def asynchronous_commit() -> Iterator[None]:
         connection.close()
 
 
-# Caches must not expire during a sweep, or a slow machine would add points.
+# No cache may expire and no lease be renewed during a sweep, or a slow machine would add points.
+@mock.patch("jobs.worker.external_executor.renewal_seconds", lambda: 3_600.0)
 @override_settings(WORKER_POLL_INTERVAL=timedelta(hours=1))
 @asynchronous_commit()
 def sweep(
