@@ -24,10 +24,12 @@ def browser_with_session(user, name):
     return client
 
 
-@pytest.mark.parametrize("value", ["x" * 32, "s:a.b/c", "\0" * 9])
+@pytest.mark.parametrize("value", ["x" * 32, "s:a.b/c", r'"\000\000\000\000\000\000\000\000\000"'])
 def test_cookies_of_other_apps_are_neither_changed_nor_in_the_way(alice, value):
     client = Client()
-    client.cookies.load(dict.fromkeys(COMMON_NAMES, value))
+    client.cookies.load(dict.fromkeys(COMMON_NAMES, ""))
+    for name, cookie in client.cookies.items():
+        cookie.set(name, value, value)  # sent as it is, since newer Pythons refuse to encode control characters
     responses = [client.get("/sign-in"), sign_in(client, alice), client.get("/account"), client.post("/sign-out")]
     assert [response.status_code for response in responses] == [200, 302, 200, 302]
     assert all(name.startswith("winecellar-") for response in responses for name in response.cookies)
