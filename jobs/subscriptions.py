@@ -83,8 +83,8 @@ class Route:
     in any order, such as sums.
     `promise`: an alarm opens when a message waits longer than this. None: settings.ALERT_PROMISE.
     `long_running`: the time for which an outside effect runs does not count as waiting, for that alarm.
-    `check`: raises for a message that the handler would always refuse, and changes nothing. It is called before a dead
-    letter is redriven.
+    `check`: raises PermanentError for a message that the handler would always refuse, and changes nothing. It picks the
+    poison messages out of a batch that has failed, and is called before a dead letter is redriven.
     `max_receives`, `retry_backoff`: replace settings.MAX_RECEIVES and settings.RETRY_BACKOFF_BASE for this route.
     `after_failure`: is called with the message, the error and whether it is now a dead letter, in the transaction that
     puts it back or dead-letters it.

@@ -103,31 +103,38 @@ def count_rejected(providers: Mapping[str, str]) -> list[tuple[Any, ...]]:
 # A receive beyond the limit runs no handler. So it was no attempt, even if its worker died.
 OF_ATTEMPTS = """jsonb_path_query_array(deleted.failures,
                                         '$[*] ? (!(@.receive > $receives && @.error_class == "LeaseExpired"))',
-                                        jsonb_build_object('receives', %(receives)s::smallint))"""
+                                        jsonb_build_object('receives', r.receives))"""
 # If a redriven message fails again, it becomes a dead letter of the next generation, and the earlier one is marked.
-DEAD_LETTER = """
+DEAD_LETTER = f"""
 WITH deleted AS (
     DELETE FROM jobs_delivery d
-    WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = %(id)s AND {ours}
+    WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {OURS}
     RETURNING *
 ),
 before AS (
     UPDATE jobs_deadletter l SET outcome = 'failed_again', settled_at = clock_timestamp()
-    FROM deleted WHERE l.event_id = deleted.event_id AND l.subscription_name = %(consumer)s AND l.outcome = 'sent'
-    RETURNING l.generation
+    WHERE l.event_id = ANY (ARRAY(SELECT event_id FROM deleted))
+      AND l.subscription_name = %(consumer)s AND l.outcome = 'sent'
+    RETURNING l.event_id, l.generation
 )
 INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_type, key, body, attributes, cause,
                              error_class, reason, traceback, failures, receive_count, published_at, first_received_at,
                              origin, fingerprint, generation)
-SELECT %(consumer)s, m.id, m.event_id, m.type, m.key, m.body, m.attributes, %(cause)s,
-       %(error_class)s, %(reason)s, %(traceback)s,
-       {earlier}
-       || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())),
-       %(receives)s, m.published_at, coalesce(deleted.first_received_at, statement_timestamp()),
-       %(origin)s, %(fingerprint)s, (SELECT coalesce(max(generation) + 1, 0) FROM before)
-FROM deleted JOIN jobs_message m ON m.published_at = deleted.published_at AND m.id = deleted.message_id
-RETURNING id
-""".replace("{ours}", OURS).replace("{earlier}", EARLIER.format(failures=OF_ATTEMPTS, receive="%(received)s::int"))
+SELECT %(consumer)s, m.id, m.event_id, m.type, m.key, m.body, m.attributes, r.cause,
+       r.error_class, r.reason, r.traceback,
+       {EARLIER.format(failures=OF_ATTEMPTS, receive="r.received")}
+       || jsonb_build_array(r.failure || jsonb_build_object('at', clock_timestamp())),
+       r.receives, m.published_at, coalesce(deleted.first_received_at, statement_timestamp()),
+       r.origin, r.fingerprint, (SELECT coalesce(max(generation) + 1, 0) FROM before WHERE event_id = m.event_id)
+FROM deleted
+CROSS JOIN LATERAL jsonb_to_record(%(rows)s::jsonb -> deleted.id::text) AS r (
+    cause text, error_class text, reason text, traceback text, failure jsonb, received int, receives smallint,
+    origin text, fingerprint text)
+CROSS JOIN LATERAL (
+    SELECT * FROM jobs_message WHERE published_at = deleted.published_at AND id = deleted.message_id OFFSET 0
+) m
+ORDER BY deleted.id
+"""  # noqa: S608
 
 
 @dataclass(frozen=True)
@@ -144,40 +151,42 @@ class DeadLetterDetails:
     fingerprint: str = ""
 
 
-def dead_letter(held: HeldDeliveries, consumer: str, message: Message, details: DeadLetterDetails) -> int | None:
-    """Moves a delivery to the dead letters. Returns its id there, or None if the delivery was no longer ours."""
+def dead_letter(held: HeldDeliveries, consumer: str, failed: Mapping[Message, DeadLetterDetails]) -> int:
+    """Moves deliveries to the dead letters, in one statement. Returns how many were still ours."""
+    rows = {message.id: {"received": message.receive_count, **_as_row(details)} for message, details in failed.items()}
     parameters = {
         **held.partition._asdict(),
-        "id": message.id,
         "token": held.token,
         "consumer": consumer,
-        "received": message.receive_count,
-        **_as_parameters(details),
+        "ids": list(rows),
+        "rows": dumps(rows),
     }
-    return next((dead_letter_id for (dead_letter_id,) in fetch_tuples(DEAD_LETTER, parameters)), None)
+    return execute(DEAD_LETTER, parameters)
 
 
 DEAD_LETTER_UNPUBLISHED = """
 INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_type, key, body, attributes, cause,
                              error_class, reason, traceback, failures, receive_count, published_at, first_received_at,
                              origin, fingerprint)
-SELECT %(consumer)s, NULL, m.event_id, m.type, m.key, m.body, m.attributes, %(cause)s,
-       %(error_class)s, %(reason)s, %(traceback)s,
-       jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', at.now)), %(receives)s, at.now, at.now,
-       %(origin)s, %(fingerprint)s
-FROM jsonb_to_record(%(message)s::jsonb) AS m (event_id text, type text, key text, body jsonb, attributes jsonb),
-     (SELECT clock_timestamp()) AS at (now)
+SELECT %(consumer)s, NULL, r.event_id, r.type, r.key, r.body, r.attributes, r.cause,
+       r.error_class, r.reason, r.traceback,
+       jsonb_build_array(r.failure || jsonb_build_object('at', at.now)), r.receives, at.now, at.now,
+       r.origin, r.fingerprint
+FROM (SELECT clock_timestamp()) AS at (now), jsonb_to_record(%(row)s::jsonb) AS r (
+    event_id text, type text, key text, body jsonb, attributes jsonb,
+    cause text, error_class text, reason text, traceback text, failure jsonb, receives smallint,
+    origin text, fingerprint text)
 RETURNING id
 """
 
 
 def dead_letter_unpublished(consumer: str, message: NewMessage, details: DeadLetterDetails) -> int:
     """Makes a dead letter of a message that could not be published, and returns its id."""
-    row = dumps(replace_unstorable(message.as_row()))
-    return int(fetch_value(DEAD_LETTER_UNPUBLISHED, {"consumer": consumer, "message": row, **_as_parameters(details)}))
+    row = {**replace_unstorable(message.as_row()), **_as_row(details)}
+    return int(fetch_value(DEAD_LETTER_UNPUBLISHED, {"consumer": consumer, "row": dumps(row)}))
 
 
-def _as_parameters(details: DeadLetterDetails) -> dict[str, Any]:
+def _as_row(details: DeadLetterDetails) -> dict[str, Any]:
     failure = {"error_class": details.error_class, "reason": details.reason, "receive": details.receives}
     if details.worker:
         failure["worker"] = details.worker
@@ -188,7 +197,7 @@ def _as_parameters(details: DeadLetterDetails) -> dict[str, Any]:
         "error_class": clean_text(details.error_class, 200),
         "reason": clean_text(details.reason, 2_000),
         "traceback": clean_text(details.traceback, 20_000),
-        "failure": dumps(storable(failure)),
+        "failure": storable(failure),
         "receives": details.receives,
     }
 

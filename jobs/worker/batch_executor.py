@@ -1,13 +1,15 @@
 """Applies one batch in one transaction.
 
-Deliveries, ledger, effects and follow-up messages commit together or not at all. If a batch fails, its halves are tried
-separately until the failing messages are alone; failures.py retries or dead-letters those.
+Deliveries, ledger, effects and follow-up messages commit together or not at all. If a batch fails, the messages that
+the route's check refuses become dead letters together. If there are none, its halves are tried separately until the
+failing messages are alone; failures.py retries or dead-letters those.
 """
 
 from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import cast
 
 import structlog
@@ -21,8 +23,9 @@ from jobs.queue import batches, settle
 from jobs.queue.batches import NOTHING_SCANNED, Batch, BatchAttempt, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
 from jobs.worker.batch_sizes import BatchSize, SlowBatchError, TimedBatch
-from jobs.worker.failures import WorkerCrashError, postpone_unknown_types, settle_failure
+from jobs.worker.failures import WorkerCrashError, dead_letter_poison, postpone_unknown_types, settle_failure
 from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
+from jobs.worker.poison import find_poison
 from jobs.worker.retries import excuse_refused_connection
 from jobs.worker.watchdog import Activity
 
@@ -70,7 +73,7 @@ class BatchExecutor:
             result, further = self._run_transaction(min(sizes.pop(), self.size.limit))
             if self.stopping():
                 break  # nothing is in flight between two transactions
-            sizes += further
+            sizes += filter(None, further)
         return result
 
     def _run_transaction(self, size: int) -> tuple[ScanResult, list[int]]:
@@ -94,8 +97,11 @@ class BatchExecutor:
             raise_if_disconnected(session, error)
             if self.batch is None:
                 raise
-            batches.clear_attempt(scan.partition)
-            return batch.scan, self._fail(batch, error)
+            try:
+                poison = self._dead_letter_poison(batch, error)  # first, so that a check that crashes is noticed
+            finally:
+                batches.clear_attempt(scan.partition)
+            return batch.scan, [len(batch.messages) - poison] if poison else self._fail(batch, error)
         finally:
             self.batch = None
         if batch.crashed is not None:
@@ -136,6 +142,21 @@ class BatchExecutor:
             self.size.record(len(messages), time.monotonic() - began)
             if timed.was_stopped:  # whatever the handler made of that error
                 raise SlowBatchError
+
+    def _dead_letter_poison(self, batch: Batch, error: BaseException) -> int:
+        """Dead-letters the messages of a failed batch that the route's check refuses. Returns their number."""
+        is_handlers_error = not isinstance(error, LeaseLostError | UnknownTypeError | SlowBatchError)
+        if self.route.check is None or len(batch.messages) == 1 or not is_handlers_error:
+            return 0
+        fresh = [message for message in batch.messages if batch.fresh is None or message.event_id in batch.fresh]
+        with suppress(LeaseLostError), transaction.atomic():
+            if batches.lock(batch.partition):
+                with self.activity.in_handler(batch.messages[0].event_id):
+                    poison = find_poison(self.route.check, fresh)
+                if poison:
+                    dead_letter_poison(batch, self.route, poison)
+                return len(poison)
+        return 0
 
     def _fail(self, batch: Batch, error: BaseException) -> list[int]:
         """Settles a message that failed alone. Otherwise returns the sizes of the halves to try."""

@@ -140,7 +140,7 @@ class DatabaseConsumer:
             self.claimed += count
             self._was_full = count >= batch
             # A retry has waited already, and what a crashed worker had comes one message at a time.
-            self._was_small = 0 < count < min(batch, SMALL_BATCH) and taken.messages[0].receive_count == 1
+            self._was_small = 0 < count < min(asked, SMALL_BATCH) and taken.messages[0].receive_count == 1
             count_received(partition, controls, count)
             self._has_more = self.partitions.record_scan(
                 partition,

@@ -6,7 +6,7 @@ Guarantee: it works for any error, whatever its attributes and methods do, and w
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
 
@@ -21,6 +21,7 @@ from jobs.errors import (
     NoConnectionError,
     NotAttemptedError,
     OlderCodeError,
+    PermanentError,
     PostponedError,
     RejectedError,
     StoppedError,
@@ -144,7 +145,7 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
     stored = failure | {"backoff": round(delay, 3)} if charged else None
     if isinstance(error, RejectedError):  # for the monitor; the next one replaces it
         stored = (stored or failure) | {"rejected": True}
-    with _telling_the_route(route, message, error, is_final=False):
+    with _telling_the_route(route, {message: error}, is_final=False):
         if not settle.put_back(held, [message], delay=delay, charged=charged, failure=stored):
             raise LeaseLostError("another worker has the failed delivery by now")
     worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=False)
@@ -211,13 +212,13 @@ def give_back(
 ) -> None:
     """Puts the delivery of an unfinished effect back uncharged. Without an error, the reason is the worker's stop."""
     error = error or StoppedError("the worker was stopped before this had ended")
-    with suppress(LeaseLostError), _telling_the_route(route, message, error, is_final=False):
+    with suppress(LeaseLostError), _telling_the_route(route, {message: error}, is_final=False):
         if not settle.put_back(held, [message], delay=delay, charged=False):
             raise LeaseLostError
 
 
 @contextmanager
-def _telling_the_route(route: Route, message: Message, error: BaseException, *, is_final: bool) -> Iterator[None]:
+def _telling_the_route(route: Route, errors: Mapping[Message, BaseException], *, is_final: bool) -> Iterator[None]:
     """Calls the route's `after_failure` after the block, in one transaction with it. If that fails, the block stays."""
     if route.after_failure is None:
         yield
@@ -225,12 +226,13 @@ def _telling_the_route(route: Route, message: Message, error: BaseException, *, 
     session = current_session()
     with transaction.atomic():
         yield
-        try:
-            with transaction.atomic():
-                route.after_failure(message, error, is_final)
-        except HANDLER_ERRORS as hook_error:
-            raise_if_disconnected(session, hook_error)
-            log.exception("after_failure.failed", subscription=route.name, reason=reason_of(hook_error))
+        for message, error in errors.items():
+            try:
+                with transaction.atomic():
+                    route.after_failure(message, error, is_final)
+            except HANDLER_ERRORS as hook_error:
+                raise_if_disconnected(session, hook_error)
+                log.exception("after_failure.failed", subscription=route.name, reason=reason_of(hook_error))
 
 
 def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequence[Message]) -> None:
@@ -251,26 +253,22 @@ def dead_letter(
 
     `note` comes before the error's text in its reason.
     """
-    consumer = route.name
     details = _details(
-        consumer,
+        route.name,
         message,
         error,
         cause=cause,
         traceback=traceback_of(error),
         receives=min(message.receive_count, route.receive_limit_of(message)),
+        origin=_origins([message])[0],
         note=note,
     )
-    with _telling_the_route(route, message, error, is_final=True):
-        if settle.dead_letter(held, consumer, message, details) is None:
-            raise LeaseLostError("lease lost before the message could be dead-lettered")
-    worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=True)
-    handler_failed.send(None, error=error, event_id=message.event_id)
+    _move_to_dead_letters(held, route, {message: error}, {message: details})
     if is_task(message.type) and isinstance(error, Uncharged | WorkerCrashError):  # no attempt has reported these
-        _tell_sentry(message, error, consumer)
+        _tell_sentry(message, error, route.name)
     log.warning(
         "delivery.dead_lettered",
-        subscription=consumer,
+        subscription=route.name,
         event_id=message.event_id,
         **task_field(message),
         cause=cause.value,
@@ -278,16 +276,48 @@ def dead_letter(
     )
 
 
+def dead_letter_poison(held: HeldDeliveries, route: Route, poison: Mapping[Message, PermanentError]) -> None:
+    """Moves the messages that the route's check has refused to the dead letters, together. Raises LeaseLostError."""
+    details = {}
+    for (message, error), origin in zip(poison.items(), _origins(poison), strict=True):
+        report_error(FailureKind.PERMANENT.value, message, error, subscription=route.name)
+        details[message] = _details_of_bad_input(route.name, message, error, message.receive_count, origin)
+    _move_to_dead_letters(held, route, poison, details)
+    # A line for each message would double the worker's time.
+    log.warning("batch.dead_lettered", subscription=route.name, event_ids=[message.event_id for message in poison])
+
+
+def _move_to_dead_letters(
+    held: HeldDeliveries,
+    route: Route,
+    errors: Mapping[Message, BaseException],
+    details: Mapping[Message, settle.DeadLetterDetails],
+) -> None:
+    with _telling_the_route(route, errors, is_final=True):
+        if settle.dead_letter(held, route.name, details) < len(details):
+            raise LeaseLostError("lease lost before the message could be dead-lettered")
+    for message, error in errors.items():
+        worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=True)
+        handler_failed.send(None, error=error, event_id=message.event_id)
+
+
 def dead_letter_unpublished(consumer: str, message: NewMessage, error: BaseException) -> int:
     """Makes a dead letter of input that could not become a message, and returns its id.
 
     Call it in the transaction that stores the input. `consumer` is the name of the code that tried.
     """
-    # The input is wrong, not our code, so there is no traceback.
-    details = _details(consumer, message, error, cause=DeadLetter.Cause.PERMANENT, traceback="", receives=1)
+    details = _details_of_bad_input(consumer, message, error, 1, _origins([message])[0])
     dead_letter_id = settle.dead_letter_unpublished(consumer, message, details)
     log.warning("message.dead_lettered", consumer=consumer, event_id=message.event_id, key=message.key)
     return dead_letter_id
+
+
+def _details_of_bad_input(
+    consumer: str, message: Message | NewMessage, error: BaseException, receives: int, origin: str
+) -> settle.DeadLetterDetails:
+    # The input is wrong, not our code, so there is no traceback. It would cost more than all the rest.
+    cause = DeadLetter.Cause.PERMANENT
+    return _details(consumer, message, error, cause=cause, traceback="", receives=receives, origin=origin)
 
 
 def _details(
@@ -298,6 +328,7 @@ def _details(
     cause: DeadLetter.Cause,
     traceback: str,
     receives: int,
+    origin: str,
     note: str = "",
 ) -> settle.DeadLetterDetails:
     error_class = type(error).__name__
@@ -310,7 +341,7 @@ def _details(
         receives=receives,
         # After a crash it was another worker, and nobody knows which.
         worker="" if cause is DeadLetter.Cause.WORKER_CRASH else process_name(),
-        origin=_origin(message),
+        origin=origin,
         fingerprint=fingerprint(
             consumer, message.type, error_class, settle.clean_text(reason, 2_000), **task_field(message)
         ),
@@ -323,9 +354,9 @@ def _masked_reason(message: Message | NewMessage, error: BaseException) -> str:
     return mask_plain_text(reason[:MAX_MASKED]) if is_task(message.type) else reason
 
 
-def _origin(message: Message | NewMessage) -> str:
+def _origins(messages: Iterable[Message | NewMessage]) -> list[str]:
     """Asks the project's hook in a savepoint, so that a failed statement of it does not break our transaction."""
     with transaction.atomic():
-        origin = origin_of(message.type, message)
+        origins = [origin_of(message.type, message) for message in messages]
         transaction.set_rollback(True)
-    return origin if isinstance(origin, str) else ""
+    return [origin if isinstance(origin, str) else "" for origin in origins]

@@ -99,10 +99,8 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
         case "put_back":
             assert settle.put_back(zombie, [message]) == 0
         case "dead_letter":
-            assert (
-                settle.dead_letter(zombie, "outside", message, settle.DeadLetterDetails("permanent", "E", "r", "", 1))
-                is None
-            )
+            details = settle.DeadLetterDetails("permanent", "E", "r", "", 1)
+            assert settle.dead_letter(zombie, "outside", {message: details}) == 0
         case "renew":
             assert leases.renew([(zombie, message)]) == set()
     assert rows("SELECT * FROM jobs_delivery") == before

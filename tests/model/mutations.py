@@ -19,7 +19,7 @@ from django.db.backends.base.base import BaseDatabaseWrapper
 from alerts.deliver.email import compose
 from jobs import outbox
 from jobs.dead_letters import redrive, store
-from jobs.messages import Message
+from jobs.messages import Message, dumps
 from jobs.queue import Partition, batches, leases, settle
 from jobs.queue.batches import ScanResult
 from jobs.worker.batch_executor import BatchExecutor
@@ -81,19 +81,16 @@ def _dead_letter_in_two(*, delete_first: bool) -> Callable[..., int | None]:
         "    RETURNING *\n", ""
     )
 
-    def dead_letter(
-        hold: settle.HeldDeliveries, consumer: str, message: Message, details: settle.DeadLetterDetails
-    ) -> int | None:
+    def dead_letter(hold: settle.HeldDeliveries, consumer: str, failed: dict[Message, settle.DeadLetterDetails]) -> int:
+        [(message, details)] = failed.items()
         parameters = {
-            "subscription": hold.partition.subscription,
-            "part": hold.partition.part,
-            "id": message.id,
+            **hold.partition._asdict(),
+            "ids": [message.id],
             "token": hold.token,
             "consumer": consumer,
-            "received": message.receive_count,
-            **settle._as_parameters(details),
+            "rows": dumps({message.id: {"received": message.receive_count, **settle._as_row(details)}}),
         }
-        where = "WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = %(id)s"
+        where = "WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s)"
         with connection.cursor() as cursor:
             cursor.execute("DROP TABLE IF EXISTS kept")
             cursor.execute(f"CREATE TEMPORARY TABLE kept AS SELECT * FROM jobs_delivery {where}", parameters)
@@ -192,8 +189,8 @@ MUTATIONS = [
         edit_source(
             BatchExecutor,
             "_run_transaction",
-            "batches.clear_attempt(scan.partition)\n        return batch.scan",
-            "return batch.scan",
+            "finally:\n            batches.clear_attempt(scan.partition)",
+            "finally:\n            pass",
         ),
     ),
     Mutation(

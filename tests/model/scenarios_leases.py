@@ -157,4 +157,4 @@ def a_sleepers_renewal_touches_nothing() -> None:
 
 def a_sleepers_dead_lettering_touches_nothing() -> None:
     details = settle.DeadLetterDetails("permanent", "Error", "reason", "", 1)
-    _by_a_sleeper(lambda held: settle.dead_letter(held, "outside", held.messages[0], details), "a dead-lettering")
+    _by_a_sleeper(lambda held: settle.dead_letter(held, "outside", {held.messages[0]: details}), "a dead-lettering")
