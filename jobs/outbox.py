@@ -18,7 +18,7 @@ from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
 from jobs.messages import NOT_INHERITED, NewMessage, dumps
-from jobs.queue import notifications
+from jobs.queue import notifications, routing
 
 log = structlog.get_logger(__name__)
 
@@ -26,8 +26,8 @@ log = structlog.get_logger(__name__)
 # the transaction its id before any message id is drawn. Otherwise a worker could take a higher id first, in the belief
 # that it has seen all lower ones (jobs/worker/partitions.py). {first} is empty, or ` FROM part` with the part of
 # the same statement that has to lock the keys' rows before that.
-PUBLISHING = """
-writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid{first}),
+PUBLISHING = f"""
+writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid{{first}}),
 message AS (
     INSERT INTO jobs_message (event_id, type, key, body, attributes)
     SELECT row.event_id, row.type, row.key, row.body, row.attributes
@@ -39,18 +39,18 @@ message AS (
 ),
 routed AS (
     SELECT s.id AS subscription_id, s.partitions, message.id, message.published_at, message.event_id,
-           CASE s.salt WHEN 1 THEN message.key ELSE message.key || '#' || message.id %% s.salt END AS key
+           {routing.salted("message.key", message_id="message.id", salt="s.salt")} AS key
     FROM message JOIN jobs_subscription s ON s.message_types ? message.type
 ),
 delivery AS (
     INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
                                priority)
-    SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), id, published_at, event_id, key,
+    SELECT subscription_id, {routing.partition_of("key", partitions="partitions")}, id, published_at, event_id, key,
            clock_timestamp() + %(delay)s * interval '1 second', %(delay)s > 0, %(priority)s::smallint
     FROM routed ORDER BY id
     RETURNING subscription_id, part
 )
-"""
+"""  # noqa: S608
 REACHED = "SELECT DISTINCT subscription_id, part FROM delivery"
 INSERT_MESSAGES = f"WITH {PUBLISHING.format(first='')} {REACHED}"
 

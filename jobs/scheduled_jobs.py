@@ -17,7 +17,7 @@ from jobs.lib import database
 from jobs.lib.database import is_locked
 from jobs.metrics import queue_sampler
 from jobs.processes import registry
-from jobs.queue import months, retention
+from jobs.queue import ledger, months, retention
 from jobs.scheduler import store
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import CatchUp, Job, Run
@@ -36,7 +36,7 @@ def purge_ledger(run: Run) -> None:
     """Deletes records of processed messages that can no longer be delivered again, and their past deliveries."""
     before = expiry.ledger_start(database.now())
     chunks = Chunks(run)
-    chunks.repeat(lambda: retention.purge_ledger(before, batch=BATCH), of="ledger rows removed")
+    chunks.repeat(lambda: ledger.purge(before, batch=BATCH), of="ledger rows removed")
     chunks.repeat(lambda: retention.purge_past_deliveries(before, batch=BATCH), of="retries removed")
 
 

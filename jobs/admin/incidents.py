@@ -23,7 +23,7 @@ from jobs.lib import database
 from jobs.lib.time_format import span, span_in_words, utc
 from jobs.metrics.calculations import time_since
 from jobs.models import Breaker, Incident
-from jobs.worker import circuit_breaker
+from jobs.worker.external import circuit_breaker
 
 
 class IncidentStateFilter(admin.SimpleListFilter):

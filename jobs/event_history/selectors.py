@@ -21,6 +21,7 @@ from jobs.lib import tracing
 from jobs.lib.database import now as database_now
 from jobs.messages import is_task, task_name
 from jobs.models import AuditEntry, DeadLetter, PastDelivery, Subscription, TaskRecord
+from jobs.queue import ledger
 from jobs.task_list.texts import format_arguments
 
 MAX_SEARCH_LENGTH = 300
@@ -195,7 +196,7 @@ def _load_records(messages: Sequence[LoggedEvent], event_id: str) -> _Records:
         else {}
     )
     consumers = {*subscriptions, *(name for name, _ in dead_letters)}
-    applied = store.load_applied_times(sorted(consumers), ids)
+    applied = ledger.find_applied(sorted(consumers), ids)
     task_ids = [message.event_id for message in messages if is_task(message.type)]
     cancelled = dict(TaskRecord.objects.filter(pk__in=task_ids).values_list("pk", "cancelled_at"))
     return _Records(database_now(), subscriptions, queued, past, dead_letters, audit, applied, cancelled)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Sequence
-from datetime import datetime
 from decimal import Decimal
 
 from jobs.conf import settings
@@ -17,7 +16,8 @@ from jobs.event_history.timeline import QueuedDelivery
 from jobs.hooks import FoundEvent, LoggedEvent
 from jobs.lib.database import fetch_all
 from jobs.messages import dumps
-from jobs.queue.batches import IN_FLIGHT
+from jobs.queue import routing
+from jobs.queue.markers import IN_FLIGHT
 
 MAX_MESSAGES = 20  # of one event: the first one, and one for each time that it was re-adapted
 
@@ -81,10 +81,10 @@ QUEUED_DELIVERIES = f"""
 WITH open_batch AS MATERIALIZED ({IN_FLIGHT}),
 wanted AS MATERIALIZED (
     SELECT s.id AS subscription_id, s.name AS subscription,
-           abs(hashtextextended(k.key, 0) %% s.partitions)::smallint AS part, m.id, m.event_id
+           {routing.partition_of("k.key", partitions="s.partitions")} AS part, m.id, m.event_id
     FROM jsonb_to_recordset(%(messages)s::jsonb) AS m (id bigint, event_id text, type text, key text, only_for text)
     JOIN jobs_subscription s ON s.message_types ? m.type AND coalesce(m.only_for, s.name) = s.name
-    CROSS JOIN LATERAL (SELECT CASE s.salt WHEN 1 THEN m.key ELSE m.key || '#' || m.id %% s.salt END AS key) k
+    CROSS JOIN LATERAL (SELECT {routing.salted("m.key", message_id="m.id", salt="s.salt")} AS key) k
 ),
 parts AS MATERIALIZED (SELECT DISTINCT subscription_id, part FROM wanted)
 SELECT wanted.subscription, wanted.event_id, d.id AS delivery_id, d.visible_at,
@@ -124,13 +124,3 @@ def load_queued_deliveries(messages: Sequence[LoggedEvent]) -> dict[tuple[str, s
         )  # fmt: skip
         deliveries[row.subscription, row.event_id].append(delivery)
     return deliveries
-
-
-def load_applied_times(consumers: Sequence[str], event_ids: Sequence[str]) -> dict[tuple[str, str], datetime]:
-    """Returns when these consumers applied these events, as far as the ledger goes back."""
-    rows = fetch_all(
-        "SELECT consumer_name, event_id, processed_at FROM processed_messages"
-        " WHERE consumer_name = ANY(%s) AND event_id = ANY(%s)",
-        [list(consumers), list(event_ids)],
-    )
-    return {(row.consumer_name, row.event_id): row.processed_at for row in rows}

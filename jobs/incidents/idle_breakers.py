@@ -11,7 +11,7 @@ from jobs.email import provider
 from jobs.lib.database import fetch_tuples, finishes_in_time
 from jobs.queue.settle import clean_text
 from jobs.subscriptions import External, load_routes
-from jobs.worker.circuit_breaker import CircuitBreaker
+from jobs.worker.external.circuit_breaker import CircuitBreaker
 from jobs.worker.retries import reason_of
 
 IDLE_BREAKERS = """

@@ -44,6 +44,7 @@ MOVED = {
     "jobs.lib.signed_links": "security.signed_links",
     "jobs.schedule.declared": "jobs.scheduler.job",
     "jobs.schedule.run": "jobs.scheduler.job",
+    "jobs.worker.external_consumer": "jobs.worker.external.consumer",
 }
 PACKAGES = {"jobs.alarms", "jobs.journey", "jobs.schedule"}  # gone too
 # Names that have changed or are somewhere else. A module that still exists calls `deprecation.keep_old_names`.

@@ -18,7 +18,8 @@ from jobs.conf import settings
 from jobs.lib import database
 from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.models import PartitionCount, Sampler
-from jobs.queue.batches import IN_FLIGHT
+from jobs.queue import routing
+from jobs.queue.markers import IN_FLIGHT
 from jobs.subscriptions import load_routes
 
 # Counts every partition, the empty ones too. `due` is when the longest-waiting delivery became ready: when it was
@@ -92,18 +93,18 @@ SELECT clock_timestamp(), greatest(
         WHERE backend_xid IS NOT NULL AND datname = current_database() AND pid <> pg_backend_pid())))
 """
 # Routes messages like the publishing statement (INSERT_MESSAGES). Types are joined by hash, since no index can help.
-COUNT_ARRIVALS = """
+COUNT_ARRIVALS = f"""
 WITH type_of AS MATERIALIZED (
     SELECT s.id, s.name, s.salt, s.partitions, t.type
     FROM jobs_subscription s CROSS JOIN LATERAL jsonb_array_elements_text(s.message_types) AS t (type)
 ),
 arrivals AS MATERIALIZED (
     SELECT date_trunc('minute', m.published_at) AS minute, m.type, t.id,
-           CASE WHEN t.id IS NOT NULL THEN abs(hashtextextended(
-               CASE t.salt WHEN 1 THEN m.key ELSE m.key || '#' || m.id %% t.salt END, 0) %% t.partitions) END AS part,
+           {routing.partition_of("salted.key", partitions="t.partitions")} AS part,
            count(*) AS count
     FROM jobs_message m
     LEFT JOIN type_of t ON t.type = m.type AND coalesce(m.attributes ->> 'only_for', t.name) = t.name
+    CROSS JOIN LATERAL (SELECT {routing.salted("m.key", message_id="m.id", salt="t.salt")} AS key) salted
     WHERE m.published_at >= %(since)s AND m.published_at < %(until)s
     GROUP BY 1, 2, 3, 4
 ),
@@ -120,7 +121,7 @@ SELECT * FROM (
     SELECT 'unsubscribed', minute, 0, type, sum(count) FROM arrivals WHERE id IS NULL GROUP BY 1, 2, 3, 4
 ) occurred ORDER BY 1, 2, 3, 4
 ON CONFLICT (kind, minute, subscription_id, name) DO UPDATE SET count = o.count + excluded.count
-"""
+"""  # noqa: S608
 # After monitor downtime, only the end of the gap is counted, to avoid reading a long log at once.
 MAX_CATCH_UP = timedelta(minutes=10)
 

@@ -56,7 +56,7 @@ class Subscription(models.Model):
 
 
 class Breaker(models.Model):
-    """The circuit breaker of an external service. jobs/worker/circuit_breaker.py changes it."""
+    """The circuit breaker of an external service. jobs/worker/external/circuit_breaker.py changes it."""
 
     name = models.CharField(max_length=80, primary_key=True)
     failed = models.PositiveIntegerField(default=0, db_default=0)

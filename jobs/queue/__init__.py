@@ -1,8 +1,12 @@
 """Holds the queue's SQL. Start with jobs/outbox.py, which publishes messages and their deliveries, and read on here:
 
-batches         takes messages whose effects are written to our Postgres; the open transaction is their lease
-leases          claims messages whose effects happen outside it, and acknowledges them
-settle          puts failed deliveries back, dead-letters them, and queues dead letters again
+routing         chooses a message's partition by its key
+batches         claims messages for transactional handlers, with claim_batch.sql; the open transaction is their lease
+leases          claims messages for external side effects, with claim_lease.sql, and acknowledges them
+ledger          records which subscription has applied which event
+markers         finds out that a worker has died during a batch
+settle          requeues failed deliveries, dead-letters them, and queues dead letters again
+scans           defines what a claim looks for, and what it has seen
 withdrawal      takes cancelled tasks out of the queue
 delays          keeps deliveries that wait for their time out of the way, and ends their wait
 priorities      finds the tasks that go first

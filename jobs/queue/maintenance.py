@@ -21,7 +21,7 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
-from jobs.queue import priorities
+from jobs.queue import ledger, priorities, routing
 from jobs.queue.declared import create_partition_rows
 from jobs.subscriptions import load_routes
 
@@ -57,14 +57,14 @@ def limit(*, name: str, **limits: float | None) -> None:
 LOCK_DELIVERIES = "LOCK TABLE jobs_delivery IN SHARE ROW EXCLUSIVE MODE"
 # The deliveries get new ids in the old order, because the old ids may be below a worker's low-water mark in the new
 # partition. A worker could not settle a delivery that has moved, so none may be leased.
-MOVE_DELIVERIES = """
+MOVE_DELIVERIES = f"""
 WITH moved AS (DELETE FROM jobs_delivery WHERE subscription_id = %(subscription)s RETURNING *)
 INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
                            receive_count, lease_token, first_received_at, failures, priority)
-SELECT subscription_id, abs(hashtextextended(key, 0) %% %(partitions)s), message_id, published_at, event_id, key,
-       visible_at, delayed, receive_count, lease_token, first_received_at, failures, priority
+SELECT subscription_id, {routing.partition_of("key", partitions="%(partitions)s")}, message_id, published_at, event_id,
+       key, visible_at, delayed, receive_count, lease_token, first_received_at, failures, priority
 FROM moved ORDER BY moved.id
-"""
+"""  # noqa: S608
 LEASED = """
 SELECT count(*) FROM jobs_delivery
 WHERE subscription_id = %s AND lease_token IS NOT NULL AND visible_at > clock_timestamp()
@@ -138,17 +138,17 @@ def remove(*, name: str) -> int:
 
 
 # The messages of the log that a subscription has not applied. An operator decides about its dead letters separately.
-UNAPPLIED = """
+UNAPPLIED = f"""
 FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
-CROSS JOIN LATERAL (SELECT CASE s.salt WHEN 1 THEN m.key ELSE m.key || '#' || m.id %% s.salt END AS key) k
+CROSS JOIN LATERAL (SELECT {routing.salted("m.key", message_id="m.id", salt="s.salt")} AS key) k
 WHERE s.id = %(subscription)s AND m.published_at >= %(since)s AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
-  AND NOT EXISTS (SELECT FROM processed_messages p WHERE p.consumer_name = s.name AND p.event_id = m.event_id)
+  AND NOT EXISTS {ledger.row_of("s.name", "m.event_id")}
   AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.event_id = m.event_id)
-"""
+"""  # noqa: S608
 OLDER_THAN_LEDGER = f"SELECT count(*) {UNAPPLIED} AND m.published_at < clock_timestamp() - %(retention)s"
 REPLAY = f"""
 INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
-SELECT s.id, abs(hashtextextended(k.key, 0) %% s.partitions), m.id, m.published_at, m.event_id, k.key,
+SELECT s.id, {routing.partition_of("k.key", partitions="s.partitions")}, m.id, m.published_at, m.event_id, k.key,
        {priorities.OF_MESSAGE}
 {UNAPPLIED} AND m.id > %(after)s AND m.id <= %(until)s
 ORDER BY m.id LIMIT %(limit)s

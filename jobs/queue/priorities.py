@@ -1,8 +1,8 @@
 """Finds the tasks with the highest priority. Only the deliveries of tasks have one, and only those are in its index.
 
 While all due tasks have the priority 0, they are taken by id, as any message is. Otherwise a claim of ordinary tasks
-reads that index. A batch of atomic tasks still goes by id, which keeps the order of each key, but takes only the keys
-of a `PrioritySelection`.
+reads that index (claim_lease.sql). A batch of atomic tasks still goes by id, which keeps the order of each key, but
+takes only the keys of a `PrioritySelection`.
 
 Tasks that were enqueued without a priority count as 0, but are not in the index. So a partition goes by id while its
 oldest task is one of them and none is above 0.
@@ -21,13 +21,6 @@ _DUE = f"jobs_delivery d WHERE {delays.NUMBER} = {{number}} AND NOT delayed AND 
 _FIRST = "ORDER BY priority DESC, id LIMIT 1"
 _HAS_HIGHER = f"(SELECT id FROM {_DUE} AND priority > 0 {_FIRST}) IS NOT NULL"
 _HAS_LOWER = f"(SELECT id FROM {_DUE} AND priority < 0 {_FIRST}) IS NOT NULL"
-# Whether a claim of ordinary tasks has to go by priority.
-DIFFER = f"""
-CASE WHEN {_HAS_HIGHER} THEN true
-     WHEN {_HAS_LOWER} THEN (SELECT priority FROM {_DUE} AND id >= %(from_id)s ORDER BY id LIMIT 1) IS NOT NULL
-     ELSE false END
-""".format(number="%(number)s")
-
 _STARTABLE = f"{_DUE} AND {delays.BEHIND} IS NULL"
 RANK = f"""
 WITH partitions AS MATERIALIZED (
@@ -61,11 +54,13 @@ class PrioritySelection(NamedTuple):
 
     lowest_id: int
     highest_id: int
-    last_ids: str  # JSON with the highest id of each key
+    last_ids: str | None  # JSON with the highest id of each key; None selects all keys
 
 
+EVERYTHING = PrioritySelection(0, 2**63 - 1, None)
 # A condition for deliveries, with the fields of a PrioritySelection as parameters.
-IS_SELECTED = "id BETWEEN %(lowest_id)s AND %(highest_id)s AND id <= (%(last_ids)s::jsonb ->> key)::bigint"
+IS_SELECTED = """id BETWEEN %(lowest_id)s AND %(highest_id)s
+      AND (%(last_ids)s::jsonb IS NULL OR id <= (%(last_ids)s::jsonb ->> key)::bigint)"""
 # A task without an order has its event id as its key. The order of the index keeps the planner from another one.
 WITH_PRIORITY = f"""
 SELECT id, key, key <> event_id FROM {_STARTABLE} AND priority BETWEEN %(priority)s AND %(priority)s

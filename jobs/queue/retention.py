@@ -1,21 +1,10 @@
-"""Deletes old rows of the ledger, of past deliveries and of dead letters."""
+"""Deletes old past deliveries and dead letters."""
 
 from __future__ import annotations
 
 from datetime import datetime
 
 from jobs.lib.database import execute
-
-PURGE_LEDGER = """
-DELETE FROM processed_messages WHERE ctid = ANY(ARRAY(
-    SELECT ctid FROM processed_messages WHERE processed_at < %s LIMIT %s FOR UPDATE SKIP LOCKED
-))
-"""
-
-
-def purge_ledger(older_than: datetime, *, batch: int) -> int:
-    """Deletes up to `batch` old ledger rows and returns their number. Call it until it returns 0."""
-    return execute(PURGE_LEDGER, [older_than, batch])
 
 
 def purge_past_deliveries(older_than: datetime, *, batch: int) -> int:

@@ -13,7 +13,7 @@ from typing import Any
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.messages import UNSTORABLE, Message, NewMessage, dumps, replace_unstorable
-from jobs.queue import Partition, priorities
+from jobs.queue import Partition, ledger, priorities, routing
 
 
 @dataclass(frozen=True)
@@ -30,36 +30,33 @@ EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.rec
                                       jsonb_build_object('receive', {receive}))"""
 # Without a token: although we have locked its partition, a worker whose code declares it as external may lease it.
 OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp() ELSE d.lease_token = %(token)s END"
-PUT_BACK = """
+REQUEUE = f"""
 UPDATE jobs_delivery d
 SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = %(delay)s > 0, lease_token = NULL,
     receive_count = r.receives, first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
-                    ELSE {earlier}
+                    ELSE {EARLIER.format(failures="d.failures", receive="r.received")}
                          || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())) END
 FROM jsonb_to_recordset(%(rows)s::jsonb) AS r (id bigint, received smallint, receives smallint)
-WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = r.id AND {ours}
-""".replace("{ours}", OURS).replace("{earlier}", EARLIER.format(failures="d.failures", receive="r.received"))
+WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = r.id AND {OURS}
+"""  # noqa: S608
 
 
-def put_back(
+def requeue(
     held: HeldDeliveries,
     messages: Sequence[Message],
     *,
     delay: float = 0.0,
-    charged: bool = True,
+    uses_attempt: bool = True,
     failure: dict[str, Any] | None = None,
 ) -> int:
-    """Makes deliveries available again after a delay in seconds. Returns how many were still ours.
-
-    `charged`: whether the receive counts.
-    """
+    """Makes deliveries available again after a delay in seconds. Returns how many were still ours."""
     if not messages:
         return 0
-    refund = 0 if charged else 1
+    refund = 0 if uses_attempt else 1
     rows = [{"id": m.id, "received": m.receive_count, "receives": m.receive_count - refund} for m in messages]
     return execute(
-        PUT_BACK,
+        REQUEUE,
         {
             "rows": dumps(rows),
             "delay": delay,
@@ -206,7 +203,7 @@ def _as_row(details: DeadLetterDetails) -> dict[str, Any]:
 # mark has passed it, and it has a receive count of its own. `writer` gives the transaction its id first, as publishing
 # does. With a corrected body, it is a new message in the log, for this subscription alone. A message that is in the
 # ledger was applied and is not sent again. The caller makes sure that each dead letter is sent once.
-REDRIVE = """
+REDRIVE = f"""
 WITH writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid),
 chosen AS MATERIALIZED (
     SELECT l.id AS dead_letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
@@ -214,8 +211,7 @@ chosen AS MATERIALIZED (
     FROM writer, jsonb_to_recordset(%(dead_letters)s::jsonb) AS r (id bigint, body jsonb)
     JOIN jobs_deadletter l ON l.id = r.id
     JOIN jobs_subscription s ON s.name = l.subscription_name
-    WHERE NOT EXISTS (
-        SELECT FROM processed_messages p WHERE p.consumer_name = l.subscription_name AND p.event_id = l.event_id)
+    WHERE NOT EXISTS {ledger.row_of("l.subscription_name", "l.event_id")}
 ),
 corrected AS (
     INSERT INTO jobs_message (event_id, type, key, body, attributes)
@@ -228,20 +224,19 @@ routed AS (
     SELECT chosen.dead_letter_id, chosen.subscription_id, chosen.partitions, chosen.event_id, chosen.attributes,
            coalesce(corrected.id, chosen.message_id) AS message_id,
            coalesce(corrected.published_at, chosen.published_at) AS published_at,
-           CASE chosen.salt WHEN 1 THEN chosen.key
-                ELSE chosen.key || '#' || coalesce(corrected.id, chosen.message_id) %% chosen.salt END AS key
+           {routing.salted("key", message_id="coalesce(corrected.id, chosen.message_id)", salt="salt")} AS key
     FROM chosen LEFT JOIN corrected USING (dead_letter_id) WHERE chosen.message_id IS NOT NULL
 ),
 delivery AS (
     INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
-    SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), message_id, published_at, event_id, key,
-           {priority}
+    SELECT subscription_id, {routing.partition_of("key", partitions="partitions")},
+           message_id, published_at, event_id, key, {priorities.OF_MESSAGE}
     FROM routed ORDER BY message_id
     RETURNING subscription_id, part
 )
-SELECT (SELECT coalesce(array_agg(dead_letter_id), '{}') FROM routed),
+SELECT (SELECT coalesce(array_agg(dead_letter_id), '{{}}') FROM routed),
        (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_array(subscription_id, part)), '[]')::text FROM delivery)
-""".replace("{priority}", priorities.OF_MESSAGE)
+"""  # noqa: S608
 
 
 def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[int], list[Partition]]:
@@ -262,19 +257,3 @@ def clean_text(text: str, longest: int) -> str:
 def storable(failure: dict[str, Any]) -> dict[str, Any]:
     """Returns the details of a failure with texts that Postgres can store, shortened."""
     return {key: clean_text(value, 500) if isinstance(value, str) else value for key, value in failure.items()}
-
-
-RECORD_SUPPRESSED = """
-INSERT INTO jobs_past_delivery (subscription_name, event_id, settled_at, suppressed, receive_count, failures)
-SELECT %(consumer)s, event_id, clock_timestamp(), true, receive_count, '[]'
-FROM jsonb_to_recordset(%(rows)s::jsonb) AS r (event_id text, receive_count smallint)
-"""
-
-
-def record_suppressed(consumer: str, messages: Sequence[Message], fresh: set[str]) -> None:
-    """Records which acknowledged messages had no effect, because they were in the ledger."""
-    known = [message for message in messages if message.event_id not in fresh]
-    if not known:
-        return
-    rows = [{"event_id": message.event_id, "receive_count": message.receive_count} for message in known]
-    execute(RECORD_SUPPRESSED, {"consumer": consumer, "rows": dumps(rows)})

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from jobs.lib.database import execute, fetch_all, fetch_tuples
-from jobs.queue import Partition, delays
+from jobs.queue import Partition, delays, routing
 
 SKIP_REDRIVES = """
 UPDATE jobs_deadletter SET outcome = 'suppressed', settled_at = clock_timestamp()
@@ -19,7 +19,7 @@ LOCK_PARTITION = "SELECT FROM jobs_partition WHERE subscription_id = %s AND part
 # No index has the event id, so this reads the one partition that the message's key belongs to.
 DELETE_DELIVERY = f"""
 WITH place AS MATERIALIZED (
-    SELECT s.id AS subscription_id, abs(hashtextextended(m.key, 0) %% s.partitions)::smallint AS part
+    SELECT s.id AS subscription_id, {routing.partition_of("m.key", partitions="s.partitions")} AS part
     FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
     WHERE m.event_id = %(event_id)s LIMIT 1
 )

@@ -28,7 +28,7 @@ from jobs.tasks.attempts import Succeeded
 from jobs.tasks.bookkeeping import note_failure, note_starts
 from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskRow
-from jobs.worker.children.slot import past_time_limit
+from jobs.worker.external.children.slot import past_time_limit
 from jobs.worker.retries import got_no_connection
 
 CONTEXT = "_jobs_context"  # the attribute with which an error takes its task's context through the rollback

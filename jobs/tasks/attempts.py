@@ -24,8 +24,8 @@ from jobs.tasks.handlers import ReturnValueError, UnknownTaskError
 from jobs.tasks.messages import TaskCall, read_call
 from jobs.tasks.results import mark_successful
 from jobs.tasks.store import TaskSuccess
-from jobs.worker.children.child import ask_for_more_time
-from jobs.worker.children.slot import past_time_limit
+from jobs.worker.external.children.child import ask_for_more_time
+from jobs.worker.external.children.slot import past_time_limit
 from jobs.worker.failures import report_error
 
 CLEAN_UP_SECONDS = 5.0  # for an async task that is cancelled at its time limit

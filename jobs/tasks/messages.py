@@ -17,7 +17,7 @@ from jobs.tasks.backport import invalid_task
 from jobs.tasks.call_keys import find_secret_positions, key_of
 from jobs.tasks.options import as_attributes, options_of
 from jobs.tasks.uniqueness import UNIQUE_KEY, unique_key
-from jobs.worker.children.child import outside_limits
+from jobs.worker.external.children.child import outside_limits
 
 
 class TaskCall(NamedTuple):

@@ -21,7 +21,7 @@ from jobs.tasks.api import task_finished, task_started
 from jobs.tasks.bookkeeping import StartedTask, class_path, note_failure, note_starts
 from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskSuccess
-from jobs.worker.children.handler import InChildren
+from jobs.worker.external.children.handler import InChildren
 
 log = structlog.get_logger(__name__)
 

@@ -1,8 +1,7 @@
 """Runs consumers. Each is a thread with its own database connection.
 
-A `DatabaseConsumer` (database_consumer.py) applies effects in our Postgres; all such subscriptions share a few of them.
-An `ExternalConsumer` (external_consumer.py) performs effects outside it; each such subscription has its own, so that a
-slow provider delays nobody else.
+All subscriptions with transactional handlers share a few consumers (transactional/consumer.py). Each one with an
+`External` handler has its own (external/consumer.py), so that a slow provider delays no other subscription.
 """
 
 from __future__ import annotations
@@ -20,7 +19,6 @@ from jobs.conf import settings
 from jobs.lib import contexts
 from jobs.lib.database import Recovery, close_connection
 from jobs.queue import ISOLATED, SHARED
-from jobs.worker.children.process import StartChild
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.watchdog import Activity
 
@@ -44,7 +42,7 @@ class Host:
     stopping: threading.Event = field(default_factory=threading.Event)  # take nothing more
     grace_over: threading.Event = field(default_factory=threading.Event)  # settle nothing more
     pool: Executor | None = None  # performs outside effects instead of each consumer's own threads
-    start_child: StartChild | None = None  # without it, ordinary tasks run in threads, as other outside effects do
+    start_child: Callable[[int], Any] | None = None  # a StartChild. Without it, ordinary tasks run in threads
 
     @property
     def suspect_crashes(self) -> int:
@@ -64,7 +62,7 @@ class Consumer(Protocol):
     def recover(self) -> None:
         """Is called before the first round after an error."""
 
-    def give_back(self) -> None:
+    def requeue_unfinished(self) -> None:
         """Gives up what is unfinished without charging it. Is called from another thread before the process ends."""
 
     def find_hung(self) -> str | None: ...

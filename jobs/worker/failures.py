@@ -83,7 +83,7 @@ def _wait_uncharged(
     if age > patience and _time_tried(held, route, message, now) >= patience:  # the age needs no query
         return None
     if isinstance(error, OlderCodeError):
-        return Retry(shortest_wait(error), charged=False)
+        return Retry(shortest_wait(error), uses_attempt=False)
     if isinstance(error, ThrottledError):
         return retries.retry_after_pause(retry_after=shortest_wait(error), uniform=random.uniform)
     return retries.retry_when_available(
@@ -110,13 +110,13 @@ def settle_failure(
     has the delivery.
     """
     if isinstance(error, PostponedError):
-        give_back(held, route, message, error, delay=POSTPONED_SECONDS)
+        requeue_unfinished(held, route, message, error, delay=POSTPONED_SECONDS)
         return False
     if sigterm.has_caused(error):
         log.info("delivery.interrupted", subscription=route.name, **_log_fields(message, error))
         stopped = StoppedError("the signal that stopped the worker also reached a program that this was running")
         stopped.__cause__ = error
-        give_back(held, route, message, stopped)
+        requeue_unfinished(held, route, message, stopped)
         return False
     uncharged_retry = _wait_uncharged(held, route, message, error, until_probe)
     if uncharged_retry and isinstance(error, OlderCodeError | NoConnectionError):
@@ -132,9 +132,9 @@ def settle_failure(
 
 
 def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseException, retry: Retry) -> None:
-    delay, charged = retry.delay, retry.charged
+    delay, uses_attempt = retry.delay, retry.uses_attempt
     details = {"subscription": route.name, **_log_fields(message, error)}
-    log.info("delivery.retry", **details, kind=classify(error).value, delay=round(delay, 3), charged=charged)
+    log.info("delivery.retry", **details, kind=classify(error).value, delay=round(delay, 3), charged=uses_attempt)
     failure = {
         "error_class": type(error).__name__,
         "reason": _masked_reason(message, error),
@@ -142,11 +142,11 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
         "worker": process_name(),
     }
     # An uncharged failure may repeat hundreds of times and says nothing about the message, so it is not stored.
-    stored = failure | {"backoff": round(delay, 3)} if charged else None
+    stored = failure | {"backoff": round(delay, 3)} if uses_attempt else None
     if isinstance(error, RejectedError):  # for the monitor; the next one replaces it
         stored = (stored or failure) | {"rejected": True}
     with _telling_the_route(route, {message: error}, is_final=False):
-        if not settle.put_back(held, [message], delay=delay, charged=charged, failure=stored):
+        if not settle.requeue(held, [message], delay=delay, uses_attempt=uses_attempt, failure=stored):
             raise LeaseLostError("another worker has the failed delivery by now")
     worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=False)
     handler_failed.send(None, error=error, event_id=message.event_id)
@@ -158,7 +158,7 @@ def _take_attempt_back(
     """Lets a message wait for newer code or for a connection. What is counted here opens an alarm."""
     reason = settle.clean_text(reason_of(error), 300).partition("\n")[0]
     log.warning("delivery.not_attempted", subscription=route.name, **_log_fields(message, error), reason=reason)
-    give_back(held, route, message, NotAttemptedError(reason), delay=delay)
+    requeue_unfinished(held, route, message, NotAttemptedError(reason), delay=delay)
     if isinstance(error, OlderCodeError):
         worker_counters.count_unknown_types(held.partition, [task_name(message.type, message.body)])
     else:
@@ -207,13 +207,13 @@ def task_field(message: Message | NewMessage) -> dict[str, str]:
     return {"task": task_name(message.type, message.body)} if is_task(message.type) else {}
 
 
-def give_back(
+def requeue_unfinished(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None, *, delay: float = 0.0
 ) -> None:
     """Puts the delivery of an unfinished effect back uncharged. Without an error, the reason is the worker's stop."""
     error = error or StoppedError("the worker was stopped before this had ended")
     with suppress(LeaseLostError), _telling_the_route(route, {message: error}, is_final=False):
-        if not settle.put_back(held, [message], delay=delay, charged=False):
+        if not settle.requeue(held, [message], delay=delay, uses_attempt=False):
             raise LeaseLostError
 
 
@@ -243,7 +243,7 @@ def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequenc
     unknown = [message for message in messages if message.type not in route.message_types]
     worker_counters.count_unknown_types(held.partition, [message.type for message in unknown])
     log.error("delivery.unknown_type", subscription=route.name, types=sorted({message.type for message in unknown}))
-    settle.put_back(held, unknown, delay=settings.UNKNOWN_HANDLER_DELAY.total_seconds(), charged=False)
+    settle.requeue(held, unknown, delay=settings.UNKNOWN_HANDLER_DELAY.total_seconds(), uses_attempt=False)
 
 
 def dead_letter(

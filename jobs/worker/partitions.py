@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from jobs.queue import Partition
-from jobs.queue.batches import ScanResult
+from jobs.queue.scans import ScanResult
 
 # At most this many keys are skipped. Beyond that, the next poll starts at the front again.
 MAX_BLOCKED_KEYS = 20_000

@@ -36,7 +36,7 @@ THROTTLED_SECONDS = 1.0  # if the other side asks for a pause without saying how
 @dataclass(frozen=True)
 class Retry:
     delay: float  # seconds
-    charged: bool = True  # whether the receive counts
+    uses_attempt: bool = True
 
 
 def classify(error: BaseException) -> FailureKind:
@@ -135,9 +135,9 @@ def retry_when_available(
     wait = uniform(0.0, min(max(age, 1.0), longest))
     if until_probe:
         wait = until_probe + uniform(1.0, max(min(until_probe, longest), 2.0))
-    return Retry(max(wait, retry_after), charged=False)
+    return Retry(max(wait, retry_after), uses_attempt=False)
 
 
 def retry_after_pause(*, retry_after: float, uniform: Callable[[float, float], float]) -> Retry:
     """Decides about a delivery for which the other side asked for a pause. It waits, and no receive is charged."""
-    return Retry((retry_after or THROTTLED_SECONDS) * uniform(1.0, 2.0), charged=False)
+    return Retry((retry_after or THROTTLED_SECONDS) * uniform(1.0, 2.0), uses_attempt=False)

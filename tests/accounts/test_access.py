@@ -10,7 +10,7 @@ from django.core.management import CommandError, call_command
 from django.test import Client
 
 from jobs.models.dead_letters import AuditEntry
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests import cast
 from winecellar.accounts.models import User
 

@@ -14,7 +14,7 @@ from django.utils import timezone
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery
 from jobs.outbox import publish
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.accounts.conftest import mails
 from tests.cast import alert, price
 from winecellar.accounts.models import AccountMail, User

@@ -20,7 +20,7 @@ from django.test import Client
 
 from alerts.models import Alert, Decision, Notification
 from jobs.models import DeadLetter, Delivery
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.accounts.conftest import PASSWORD, mails
 from tests.cast import ADDRESS, alert, merchant, person, price, wine, with_app
 from tests.pages.html import Page

@@ -13,7 +13,7 @@ from django.utils import timezone
 from alerts import labels
 from alerts.models import Alert
 from jobs.models import Delivery, LoggedMessage
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.accounts.conftest import PASSWORD, link_in, mails
 from tests.cast import alert, person, price, wine
 from tests.pages.html import Page

@@ -10,7 +10,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from pricing.models import Merchant
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation

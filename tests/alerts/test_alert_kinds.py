@@ -14,7 +14,7 @@ from alerts import scheduled_jobs, services
 from alerts.decide import candidates
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from alerts.services import AlertRefusedError, AlertRequest
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from pricing.models import ExchangeRate, HeldPrice
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations

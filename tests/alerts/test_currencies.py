@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from alerts.deliver.digest import content, generate
 from alerts.models import Alert, Digest, Notification
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from pricing.history import price_drops
 from pricing.models import ExchangeRate
 from pricing.money.amounts import format_money

@@ -17,7 +17,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
 from jobs.queue import maintenance
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.cast import alert, merchant, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)

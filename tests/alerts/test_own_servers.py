@@ -9,7 +9,7 @@ import pytest
 from alerts.deliver.channels import services
 from alerts.deliver.channels.apprise_services import RefusedServiceError, read_address, send
 from alerts.models import ChannelDelivery
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from security import safe_http
 from tests.alerts.receiver import refuse_to_connect, resolve_to
 from tests.alerts.test_apprise_services import answer_with

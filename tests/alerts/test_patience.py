@@ -17,7 +17,7 @@ from alerts.deliver.channels.retry import (
 from alerts.models import ChannelDelivery
 from jobs.lib import database
 from jobs.models import DeadLetter, Incident
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.alerts.outage import mails_to_send, wait_for_end, waiting
 from tests.alerts.receiver import answers
 from tests.alerts.test_channel_retry import LIMITS

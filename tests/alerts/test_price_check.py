@@ -25,8 +25,9 @@ from jobs.dead_letters.filters import Selection
 from jobs.errors import UnknownOutcomeError
 from jobs.models import Breaker, DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
-from jobs.worker import external_consumer, external_executor
-from jobs.worker.worker import drain
+from jobs.worker.external import consumer as external_consumer
+from jobs.worker.external import executor as external_executor
+from jobs.worker.process.worker import drain
 from pricing.models import Offer
 from tests.alerts.outage import let_pass, wait_for_end
 from tests.cast import alert, merchant, price, wine

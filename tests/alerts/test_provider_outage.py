@@ -20,9 +20,9 @@ from django.utils import timezone
 
 from jobs.models import Breaker as BreakerRow
 from jobs.models import DeadLetter, Delivery, LoggedMessage
-from jobs.worker import external_consumer
-from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
-from jobs.worker.worker import drain
+from jobs.worker.external import consumer as external_consumer
+from jobs.worker.external.circuit_breaker import CircuitBreaker, CircuitState
+from jobs.worker.process.worker import drain
 from tests.alerts.outage import let_pass, mails_to_send, wait_for_end, waiting
 from tests.cast import alert, price, wine
 

@@ -16,8 +16,8 @@ from jobs.email import transport
 from jobs.incidents import monitor
 from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
-from jobs.worker import external_consumer
-from jobs.worker.worker import drain
+from jobs.worker.external import consumer as external_consumer
+from jobs.worker.process.worker import drain
 from tests.alerts.outage import let_pass
 from tests.cast import alert, person, price, wine
 from tests.mailers import use_email_url

@@ -17,8 +17,8 @@ from django.db import connection
 
 from jobs.email import transport
 from jobs.models import Breaker, DeadLetter
-from jobs.worker import external_consumer
-from jobs.worker.worker import drain
+from jobs.worker.external import consumer as external_consumer
+from jobs.worker.process.worker import drain
 from tests import certificates
 from tests.alerts.outage import mails_to_send, wait_for_end, waiting
 from tests.mailers import use_email_url

@@ -18,7 +18,7 @@ from alerts.deliver.email.unsubscribe import (
     unsubscribe_url,
 )
 from alerts.models import Alert, EmailPreference, Notification
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.cast import alert, person, price
 from tests.pages.html import Page
 from winecellar.accounts.personal_data import export

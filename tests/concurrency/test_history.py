@@ -19,7 +19,7 @@ from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Subscription
 from jobs.outbox import publish
 from jobs.queue import Partition
-from jobs.queue.batches import ScanResult
+from jobs.queue.scans import ScanResult
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs import routes
 from tests.jobs.conftest import rows

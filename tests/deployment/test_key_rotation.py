@@ -18,7 +18,7 @@ from django.utils import timezone
 
 from alerts.deliver.channels import services, telegram
 from alerts.models import Alert, Channel, EmailPreference
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.accounts.conftest import link_in, mail_to
 from tests.alerts.test_telegram import TOKEN, key_on_page, sends
 from tests.cast import NOW, alert, merchant, person, price, wine

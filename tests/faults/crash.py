@@ -163,7 +163,7 @@ def asynchronous_commit() -> Iterator[None]:
 
 
 # No cache may expire and no lease be renewed during a sweep, or a slow machine would add points.
-@mock.patch("jobs.worker.external_executor.renewal_seconds", lambda: 3_600.0)
+@mock.patch("jobs.worker.external.executor.renewal_seconds", lambda: 3_600.0)
 @override_settings(WORKER_POLL_INTERVAL=timedelta(hours=1))
 @asynchronous_commit()
 def sweep(

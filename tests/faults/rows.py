@@ -23,7 +23,7 @@ ORDER BY 1
 """
 
 
-# A worker that died has left its attempt in this sequence (jobs/queue/batches.py), and the same deliveries come back.
+# A worker that died has left its marker in this sequence (jobs/queue/markers.py), and the same deliveries come back.
 FORGET_ATTEMPTS = r"SELECT setval(oid, 0) FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
 
 

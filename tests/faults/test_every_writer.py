@@ -19,7 +19,7 @@ from jobs.dead_letters import redrive
 from jobs.dead_letters.services import ACTIONS
 from jobs.models import AuditEntry
 from jobs.subscriptions import load_routes
-from jobs.worker import thread_runner
+from jobs.worker.external import thread_runner
 from pricing.catalogues import importer
 from tests.alerts.receiver import receiving
 from tests.catalogues.test_import_crash import OneAfterTheOther

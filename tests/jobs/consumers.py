@@ -9,9 +9,9 @@ from jobs.models import Subscription
 from jobs.queue import ISOLATED, Partition
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.database_consumer import DatabaseConsumer
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.poller import Poller
+from jobs.worker.transactional.consumer import TransactionalConsumer
 from tests.jobs.routes import record_effects
 
 
@@ -26,11 +26,11 @@ def make_consumer(
     partitions: PartitionTracker | None = None,
     host: Host | None = None,
     **route: Any,
-) -> DatabaseConsumer:
+) -> TransactionalConsumer:
     """`route`: what is to be other than it is declared."""
     declared = replace(load_routes()[name], handler=handler, **route)
     poller = Poller(partitions or PartitionTracker(), {partition(name)[0]: declared})
-    return DatabaseConsumer(poller, host or Host(Mode.DRAIN))
+    return TransactionalConsumer(poller, host or Host(Mode.DRAIN))
 
 
 def turn(

@@ -17,13 +17,14 @@ from jobs.messages import dumps
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.processes import registry
-from jobs.queue import ISOLATED, SHARED, Partition, batches
-from jobs.queue.batches import Batch, Scan
+from jobs.queue import ISOLATED, SHARED, Partition, batches, markers
+from jobs.queue.batches import Batch
+from jobs.queue.scans import Scan
 from jobs.subscriptions import load_routes
 from jobs.worker import failures
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.partitions import PartitionTracker
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, rows
 from tests.jobs.consumers import make_consumer, turn
 from tests.jobs.sessions import Open, elsewhere
@@ -90,7 +91,9 @@ def test_at_most_the_batch_is_taken_whatever_the_planner_does(
 TYPES = {
     "subscription": "bigint", "part": "int", "consumer": "text", "ordered": "boolean", "window": "int",
     "from_id": "bigint", "skip_keys": "text[]", "suspect_crashes": "int", "worker_number": "int", "batch": "int",
-    "number": "int", "only_suspects": "boolean", "attempts": "text",
+    "number": "int", "only_suspects": "boolean", "check_ledger": "boolean", "lowest_id": "bigint",
+    "highest_id": "bigint", "last_ids": "jsonb", "marker_sequence": "text", "marked_id": "bigint", "id_mask": "bigint",
+    "worker_bits": "int",
 }  # fmt: skip
 
 
@@ -111,7 +114,8 @@ def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stal
         )
         # No ANALYZE: the planner believes what it believed of the empty tables. One key waits, as it may.
         cursor.execute("UPDATE jobs_delivery SET visible_at = 'infinity' WHERE part = 0 AND key = 'k4'")
-        parameters = {**scan().parameters(500), "attempts": "jobs_attempt_0"}
+        parameters = {**scan().parameters(), **markers.CLAIM_PARAMETERS, "batch": 500, "check_ledger": False}
+        parameters |= {"marker_sequence": "jobs_attempt_0", "marked_id": 0}
         cursor.execute("BEGIN")
         batches.lock(partition())
         cursor.execute(f"{database.USE_INDEXES}, {database.AVOID_SORTS}")
@@ -214,7 +218,7 @@ def test_what_a_dead_worker_had_in_hand_is_charged_and_comes_one_by_one(send: An
     assert (found.messages, found.crashed is not None) == ([], True)
     with transaction.atomic():
         assert batches.lock(partition())
-        assert batches.charge_crash(scan(), found.crashed) == 3
+        assert markers.count_crash(scan(), found.crashed) == 3
     assert waiting() == [(ids[0], 1), (ids[1], 1), (ids[2], 1), (ids[3], 0)]
     beside = take()
     assert (beside.messages, beside.scan.suspect_crashes) == ([], 1), "a suspect is taken only on request"
@@ -260,17 +264,17 @@ def test_a_crash_is_found_whatever_other_partitions_did_meanwhile(send: Any, one
     send("a")
     die()
     others = Subscription.objects.exclude(name="strict")
-    others.filter(name="loose").update(partitions=batches.SEQUENCES - others.count())
+    others.filter(name="loose").update(partitions=markers.SEQUENCES - others.count())
     for other in others:
         for part in range(other.partitions):
-            batches.clear_attempt(Partition(other.pk, part))
+            markers.clear(Partition(other.pk, part))
     assert take().crashed is not None
 
 
 def test_who_has_failed_and_says_so_is_not_taken_for_dead(send: Any, one_partition: None) -> None:
     ids = send("a", "b")
     die()
-    batches.clear_attempt(partition())
+    markers.clear(partition())
     assert events(take()) == ids
     assert waiting() == []
 
@@ -288,7 +292,7 @@ def test_a_failure_that_is_recorded_late_replaces_the_crash_that_another_worker_
     found = take()
     with transaction.atomic():
         assert batches.lock(partition())
-        assert batches.charge_crash(scan(), found.crashed) == 1
+        assert markers.count_crash(scan(), found.crashed) == 1
     with transaction.atomic():
         assert batches.lock(partition())
         failures.settle_failure(slow, load_routes()["strict"], slow.messages[0], TransientError("slow"))
@@ -311,9 +315,9 @@ def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_ap
             if found.crashed:
                 with transaction.atomic():
                     batches.lock(partition())
-                    batches.charge_crash(scan(), found.crashed)
+                    markers.count_crash(scan(), found.crashed)
             elif found.messages:
-                batches.clear_attempt(partition())
+                markers.clear(partition())
                 take(suspect_crashes=ISOLATED)
     drain(["strict"])
     assert killer not in effects()
@@ -394,5 +398,5 @@ def test_batches_and_their_crashes_are_handled_at_any_delivery_id(send: Any, one
             zip(ids, [2, 2, 2, 2, 1], strict=True)
         )
     finally:
-        batches.clear_attempt(partition())
+        markers.clear(partition())
         rows("SELECT setval('jobs_delivery_id', %s)", before)

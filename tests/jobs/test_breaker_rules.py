@@ -8,7 +8,7 @@ from django.conf import settings
 from hypothesis import given
 from hypothesis import strategies as st
 
-from jobs.worker.breaker_rules import MAX_COUNT_FACTOR, BreakerRow
+from jobs.worker.external.breaker_rules import MAX_COUNT_FACTOR, BreakerRow
 from jobs.worker.retries import retry_when_available
 
 NOW = datetime(2026, 3, 14, 9, 0, tzinfo=UTC)
@@ -137,4 +137,4 @@ def test_what_waits_for_the_other_side_comes_back_after_the_next_probe_and_pays_
 ) -> None:
     for draw, expected in ((min, lowest), (max, highest)):
         retry = retry_when_available(age=age, retry_after=asked, until_probe=until_probe, longest=300, uniform=draw)
-        assert (retry.delay, retry.charged) == (expected, False)
+        assert (retry.delay, retry.uses_attempt) == (expected, False)

@@ -22,8 +22,8 @@ from jobs.queue import Partition, leases, maintenance
 from jobs.queue import months as queue_months
 from jobs.subscriptions import load_routes
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
-from jobs.worker.worker import drain
+from jobs.worker.process.groups import groups
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, rows
 

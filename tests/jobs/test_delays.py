@@ -10,7 +10,7 @@ from jobs.messages import NewMessage
 from jobs.models import Delivery, Subscription
 from jobs.outbox import publish
 from jobs.queue.ready import ready_partitions
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, rows
 
 TYPES = {"strict": "thing.happened", "loose": "do_loosely", "outside": "do_outside"}

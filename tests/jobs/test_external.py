@@ -14,9 +14,9 @@ from jobs.errors import PermanentError, TransientError
 from jobs.lib.database import in_transaction
 from jobs.models import DeadLetter, Delivery, ProcessedMessage
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.external_consumer import ExternalConsumer
-from jobs.worker.groups import groups
-from jobs.worker.worker import drain
+from jobs.worker.external.consumer import ExternalConsumer
+from jobs.worker.process.groups import groups
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 

@@ -12,7 +12,7 @@ from structlog.testing import capture_logs
 
 from jobs.errors import AwayError, LeaseLostError, PermanentError, ThrottledError, TransientError
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
@@ -347,8 +347,8 @@ def test_an_effect_that_uses_the_orm_gets_a_working_connection_each_time(send, d
 @pytest.mark.parametrize("way", ["in its loop", "between statements", "and hides the error"])
 def test_a_batch_that_is_too_slow_is_given_up_uncharged_and_comes_in_smaller_ones(send, declare, monkeypatch, way):
     clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
-    for module in ("batch_sizes", "batch_executor"):
-        monkeypatch.setattr(f"jobs.worker.{module}.time", clock)
+    for module in ("batch_sizes", "executor"):
+        monkeypatch.setattr(f"jobs.worker.transactional.{module}.time", clock)
     sizes = []
 
     def handle(messages):

@@ -9,7 +9,7 @@ from django.db import connection, transaction
 from jobs.models import Delivery, Subscription
 from jobs.processes import registry
 from jobs.queue import ISOLATED, Partition, leases, settle
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
 
@@ -84,7 +84,7 @@ def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -
     assert [failure.get("worker") for failure in json.loads(failures)] == ["host:1", None, None]
 
 
-@pytest.mark.parametrize("way", ["ack", "put_back", "dead_letter", "renew"])
+@pytest.mark.parametrize("way", ["ack", "requeue", "dead_letter", "renew"])
 def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None:
     send("a", type_="do_outside")
     zombie = claim()
@@ -96,8 +96,8 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
         case "ack":
             with transaction.atomic():
                 assert leases.ack([(zombie, message)], "outside") == (0, set())
-        case "put_back":
-            assert settle.put_back(zombie, [message]) == 0
+        case "requeue":
+            assert settle.requeue(zombie, [message]) == 0
         case "dead_letter":
             details = settle.DeadLetterDetails("permanent", "E", "r", "", 1)
             assert settle.dead_letter(zombie, "outside", {message: details}) == 0
@@ -141,5 +141,5 @@ def test_only_first_receives_are_claimed_ahead(send: Any) -> None:
     ids = send(*"aaaaaa", type_="do_outside")
     Delivery.objects.filter(event_id__in=[ids[1], ids[3]]).update(receive_count=1)
     subscription, part = Delivery.objects.values_list("subscription_id", "part").distinct().get()
-    claim = leases.claim(Partition(subscription, part), batch=2, ahead=3, by_priority=True)
+    claim = leases.claim(Partition(subscription, part), batch=2, prefetch=3, by_priority=True)
     assert [message.event_id for message in claim.messages] == ids[:3], "nothing overtakes a retry"

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from jobs.queue import Partition
-from jobs.queue.batches import ScanResult
+from jobs.queue.scans import ScanResult
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.poller import Poller
 

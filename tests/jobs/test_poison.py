@@ -9,8 +9,9 @@ from jobs.errors import PermanentError, TransientError
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Redrive, Subscription
 from jobs.outbox import publish
-from jobs.queue import batches, settle
-from jobs.worker.poison import find_poison
+from jobs.queue import batches, markers, settle
+from jobs.queue.scans import Scan
+from jobs.worker.transactional.poison import find_poison
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.consumers import make_consumer, partition
 from tests.jobs.routes import record_effects
@@ -114,7 +115,7 @@ def test_the_batch_is_still_marked_during_the_check_so_that_a_crash_in_it_counts
     seen_by_the_next_worker = []
 
     def look_at_the_marker(message):
-        seen_by_the_next_worker.append(rows(f"SELECT count(*) FROM ({batches.IN_FLIGHT}) open_batches")[0][0])
+        seen_by_the_next_worker.append(rows(f"SELECT count(*) FROM ({markers.IN_FLIGHT}) open_batches")[0][0])
 
     handle(Handler(), check=look_at_the_marker)
     assert seen_by_the_next_worker == [1, 1]
@@ -123,7 +124,7 @@ def test_the_batch_is_still_marked_during_the_check_so_that_a_crash_in_it_counts
 def test_a_slow_check_stops_before_the_time_limit(send, settings):
     send("a", "a", poison=True)
     with transaction.atomic():
-        messages = batches.take(batches.Scan(partition("strict"), "strict", True, 10), 10).messages
+        messages = batches.take(Scan(partition("strict"), "strict", True, 10), 10).messages
     assert len(find_poison(check, messages)) == 2
     settings.HANDLER_TIME_LIMIT = timedelta(seconds=-1)
     assert find_poison(check, messages) == {}

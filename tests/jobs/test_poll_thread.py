@@ -9,7 +9,7 @@ from django.test.utils import CaptureQueriesContext
 from jobs.models import Delivery, Subscription
 from jobs.worker import poller
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
+from jobs.worker.process.groups import groups
 
 
 @pytest.fixture

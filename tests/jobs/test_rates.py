@@ -12,8 +12,8 @@ from jobs.lib.effect_slots import release_slot
 from jobs.models import DeadLetter
 from jobs.queue import rates
 from jobs.subscriptions import load_routes
-from jobs.worker.external_consumer import ExternalConsumer
-from jobs.worker.worker import drain
+from jobs.worker.external.consumer import ExternalConsumer
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.test_external import consumer, step

@@ -13,8 +13,8 @@ from jobs.errors import NotInTransactionError, PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
 from jobs.outbox import Write, publish, publish_with
-from jobs.queue import batches
-from jobs.worker.worker import drain
+from jobs.queue import Partition, batches
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.processes.conftest import database_url, wait_until
@@ -243,7 +243,7 @@ def test_a_worker_that_is_suspended_while_it_sends_statements_loses_its_partitio
     session = psycopg.connect(database_url(), autocommit=True)
     if session.info.server_version < 170000:
         pytest.skip("transaction_timeout came with Postgres 17")
-    limits = batches._lock_parameters(batches.Partition(0, 1))
+    limits = batches._lock_parameters(Partition(Subscription.objects.get(name="strict").pk, 1))
     statement = psycopg.ClientCursor(session).mogrify(batches.LOCK, limits)
     session.pgconn.enter_pipeline_mode()
     for sql in ("BEGIN", statement):

@@ -4,9 +4,14 @@ from typing import Any
 
 import pytest
 
-from jobs.worker.batch_sizes import LONGEST_COUNTED, SMALL_BATCH_CREDIT, SMALL_BATCH_SHARE, SmallBatchPauses
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
+from jobs.worker.process.groups import groups
+from jobs.worker.transactional.batch_sizes import (
+    LONGEST_COUNTED,
+    SMALL_BATCH_CREDIT,
+    SMALL_BATCH_SHARE,
+    SmallBatchPauses,
+)
 from tests.jobs.conftest import Publish, effects, make_visible, rows
 
 
@@ -76,7 +81,7 @@ def test_a_batch_counts_as_small_unless_it_is_full_or_comes_again(
 def test_waiting_for_a_busy_machine_or_a_slow_disk_is_no_cost(send: Publish, monkeypatch: pytest.MonkeyPatch) -> None:
     costs: list[float] = []
     monkeypatch.setattr(SmallBatchPauses, "after", lambda _, cpu_seconds, now: costs.append(cpu_seconds) or 0.0)
-    monkeypatch.setattr("jobs.worker.database_consumer.time.thread_time", iter([1.0, 1.25]).__next__)
+    monkeypatch.setattr("jobs.worker.transactional.consumer.time.thread_time", iter([1.0, 1.25]).__next__)
     (group,) = groups(["strict"], 1, Host(Mode.WORKER))
     send("a")
     group.poller.poll(now=True)

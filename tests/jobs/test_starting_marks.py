@@ -5,7 +5,7 @@ import pytest
 from jobs.lib.database import execute
 from jobs.models import Delivery, Subscription
 from jobs.queue import starting_marks
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects
 from tests.jobs.consumers import make_consumer, partition
 from tests.jobs.sessions import Open, elsewhere

@@ -11,9 +11,9 @@ from django.db import connection
 from jobs.models import DeadLetter, Delivery
 from jobs.worker import consumers
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
+from jobs.worker.process.groups import groups
+from jobs.worker.process.worker import drain
 from jobs.worker.watchdog import Activity
-from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects
 from tests.time_limits import WAIT_TIMEOUT
@@ -53,7 +53,7 @@ def stop_during(declare):
         finally:
             host.stopping.set()
             host.grace_over.set()
-        consumer.give_back()
+        consumer.requeue_unfinished()
         yield
         thread.join()
 

@@ -23,7 +23,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, LoggedMessage
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import follow_up, publish
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import Publish, effects, make_visible
 from tests.jobs.scheduler.conftest import schedule  # noqa: F401

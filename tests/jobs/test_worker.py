@@ -3,7 +3,7 @@
 import threading
 import time
 
-from jobs.worker.worker import join
+from jobs.worker.process.worker import join
 
 
 class Ending(threading.Thread):

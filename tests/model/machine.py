@@ -20,8 +20,8 @@ from jobs.errors import PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import Subscription
 from jobs.outbox import publish
-from jobs.queue import ISOLATED, Partition, batches, declared
-from jobs.queue.batches import Scan
+from jobs.queue import ISOLATED, Partition, batches, declared, markers
+from jobs.queue.scans import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import make_visible, rows
@@ -115,7 +115,7 @@ class QueueMachine(RuleBasedStateMachine):
                 cursor.execute(f"DELETE FROM {table}")
         self.subscriptions = declared.subscription_ids()
         for consumer in CONSUMERS:
-            batches.clear_attempt(Partition(self.subscriptions[consumer], 0))
+            markers.clear(Partition(self.subscriptions[consumer], 0))
         self.reference = Reference({"strict", "second"}, settings.MAX_RECEIVES)
         self.trackers = (PartitionTracker(), PartitionTracker())  # for two workers
         self.published: list[tuple[str, str, str]] = []  # (event, key, type) in publication order
@@ -217,7 +217,7 @@ class QueueMachine(RuleBasedStateMachine):
                 taken = None
             transaction.set_rollback(True)
         if taken is None:
-            batches.clear_attempt(scan.partition)
+            markers.clear(scan.partition)
             return
         assert [message.id for message in taken.messages] == self.reference.die(consumer, batch)
         self.trackers = (self.trackers[0], PartitionTracker())

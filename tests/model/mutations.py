@@ -20,10 +20,10 @@ from alerts.deliver.email import compose
 from jobs import outbox
 from jobs.dead_letters import redrive, store
 from jobs.messages import Message, dumps
-from jobs.queue import Partition, batches, leases, settle
-from jobs.queue.batches import ScanResult
-from jobs.worker.batch_executor import BatchExecutor
+from jobs.queue import Partition, batches, leases, ledger, markers, settle
+from jobs.queue.scans import ScanResult
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.transactional.executor import BatchExecutor
 from pricing import price_rules
 from pricing.offers import store as offers_store
 from tests.model import redriving
@@ -33,8 +33,7 @@ from tests.model import scenarios_pipeline as pipeline
 from tests.model import scenarios_redrive as redrives
 from tests.model.planting import Plant, edit_source, edit_sql, replace_attribute, replace_text
 
-TAKES = ("TAKE", "TAKE_CHECKED")
-LEDGER = "SELECT %(consumer)s, event_id FROM taken\n"
+LEDGER = "SELECT %(consumer)s, event_id FROM taken WHERE"
 OWN = " AND d.lease_token = h.token"
 
 
@@ -49,7 +48,7 @@ class Mutation:
 # --- Bugs that need more than an edit --------------------------------------------------------------------------------
 
 # As many queues write it. The subquery may run again for each row it is compared with, and lock further rows.
-BY_ARRAY = "d.ctid = ANY (ARRAY(SELECT ctid FROM due))"
+BY_ARRAY = "d.ctid = ANY (ARRAY(SELECT ctid FROM chosen))"
 BY_SUBQUERY = """(d.subscription_id, d.part) = (%(subscription)s, %(part)s) AND d.id IN (
         SELECT id FROM jobs_delivery WHERE (subscription_id, part) = (%(subscription)s, %(part)s)
           AND NOT delayed AND lease_token IS NULL AND visible_at <= clock_timestamp()
@@ -138,9 +137,7 @@ def _in_redrive(*edits: tuple[str, str]) -> Plant:
 
 
 # The real redrive sends only events that are not in the ledger. This one sends all and removes them from the ledger.
-KNOWN = """    WHERE NOT EXISTS (
-        SELECT FROM processed_messages p WHERE p.consumer_name = l.subscription_name AND p.event_id = l.event_id)
-"""
+KNOWN = f"WHERE NOT EXISTS {ledger.row_of('l.subscription_name', 'l.event_id')}"
 FORGOTTEN = """forgotten AS (
     DELETE FROM processed_messages p USING chosen
     WHERE (p.consumer_name, p.event_id) = (chosen.subscription_name, chosen.event_id)
@@ -162,7 +159,7 @@ MUTATIONS = [
         "partition taken without its lock",
         "I8",
         taking.no_worker_waits_for_a_locked_partition,
-        edit_source(batches, "take", "if not is_ours:", "if False:"),
+        edit_sql(batches, "FOR UPDATE SKIP LOCKED", "", "LOCK"),
     ),
     Mutation(
         "batch continues although some of its deliveries are gone",
@@ -174,36 +171,33 @@ MUTATIONS = [
         "head check ignoring rows in backoff",
         "I5",
         taking.a_key_in_backoff_waits_as_a_whole,
-        edit_sql(batches, "WHERE due AND behind IS NULL", "WHERE due", *TAKES),
+        edit_sql(batches, "WHERE due AND behind IS NULL", "WHERE due", "TAKE"),
     ),
     Mutation(
         "crash that counts no receive",
         "I7",
         taking.a_message_that_kills_its_workers_is_dead_lettered,
-        edit_sql(batches, "SET receive_count = d.receive_count + 1", "SET receive_count = d.receive_count", "CHARGE"),
+        edit_sql(
+            markers, "SET receive_count = d.receive_count + 1", "SET receive_count = d.receive_count", "COUNT_CRASH"
+        ),
     ),
     Mutation(
         "failure taken for a crash",
         "I7",
         taking.a_failure_is_not_taken_for_a_crash,
-        edit_source(
-            BatchExecutor,
-            "_run_transaction",
-            "finally:\n            batches.clear_attempt(scan.partition)",
-            "finally:\n            pass",
-        ),
+        edit_source(BatchExecutor, "_recover", "markers.clear(batch.partition)", "pass"),
     ),
     Mutation(
         "suspects taken together",
         "I7",
         taking.messages_of_a_crashed_batch_return_one_by_one,
-        edit_sql(batches, "min(id) FILTER (WHERE crashes > 0) AS suspect", "NULL::bigint AS suspect", *TAKES),
+        edit_sql(batches, "min(id) FILTER (WHERE crashes > 0) AS suspect", "NULL::bigint AS suspect", "TAKE"),
     ),
     Mutation(
         "suspect taken beside other consumers",
         "I7",
         taking.a_suspect_waits_for_a_consumer_that_is_alone,
-        edit_sql(batches, "AND crashes <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", *TAKES),
+        edit_sql(batches, "AND crashes <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", "TAKE"),
     ),
     # One transaction
     Mutation(
@@ -228,7 +222,7 @@ MUTATIONS = [
         "I1",
         taking.a_worker_may_die_at_any_statement,
         _all(
-            edit_sql(batches, LEDGER, "SELECT %(consumer)s, event_id FROM taken WHERE false\n", *TAKES),
+            edit_sql(batches, LEDGER, f"{LEDGER} false AND", "TAKE"),
             edit_source(
                 BatchExecutor,
                 "_handle",
@@ -241,7 +235,7 @@ MUTATIONS = [
         "no ledger row",
         "I3",
         taking.an_event_delivered_twice_takes_effect_once,
-        edit_sql(batches, LEDGER, "SELECT %(consumer)s, event_id FROM taken WHERE false\n", *TAKES),
+        edit_sql(batches, LEDGER, f"{LEDGER} false AND", "TAKE"),
     ),
     Mutation(
         "ledger keyed by message only",
@@ -251,7 +245,7 @@ MUTATIONS = [
             batches,
             "SELECT %(consumer)s, event_id FROM taken",
             "SELECT left(%(consumer)s, 0), event_id FROM taken",
-            *TAKES,
+            "TAKE",
         ),
     ),
     Mutation(
@@ -324,7 +318,7 @@ MUTATIONS = [
         "backoff by now() instead of clock_timestamp()",
         "I7",
         leasing.a_wait_set_late_in_a_long_transaction_is_a_whole_one,
-        edit_sql(settle, "SET visible_at = clock_timestamp()", "SET visible_at = now()", "PUT_BACK"),
+        edit_sql(settle, "SET visible_at = clock_timestamp()", "SET visible_at = now()", "REQUEUE"),
     ),
     Mutation(
         "delay by now() instead of clock_timestamp()",
@@ -339,10 +333,10 @@ MUTATIONS = [
         edit_sql(leases, " AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint", "", "ACK"),
     ),
     Mutation(
-        "put back without token",
+        "requeue without token",
         "I6",
-        leasing.a_sleepers_put_back_touches_nothing,
-        edit_sql(settle, "ELSE d.lease_token = %(token)s END", "ELSE TRUE END", "PUT_BACK"),
+        leasing.a_sleepers_requeue_touches_nothing,
+        edit_sql(settle, "ELSE d.lease_token = %(token)s END", "ELSE TRUE END", "REQUEUE"),
     ),
     Mutation(
         "renewal without token",
@@ -384,14 +378,14 @@ MUTATIONS = [
             batches,
             "CASE WHEN batch.count > 0 THEN pg_current_xact_id()::text::bigint END",
             "pg_snapshot_xmax(pg_current_snapshot())::text::bigint",
-            *TAKES,
+            "TAKE",
         ),
     ),
     Mutation(
         "low-water mark above the ids drawn before the lock",
         "I5",
         taking.a_publisher_that_begins_between_lock_and_scan_is_not_overtaken,
-        edit_source(batches, "take", 'min(found["first_id"], newest + 1)', 'found["first_id"]'),
+        edit_source(batches, "take", 'min(found["first_id"], newest_id + 1)', 'found["first_id"]'),
     ),
     Mutation(
         "id-cursor reader",

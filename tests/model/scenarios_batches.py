@@ -13,7 +13,8 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter
 from jobs.outbox import publish
 from jobs.queue import ISOLATED, SHARED, batches
-from jobs.queue.batches import Batch, Scan
+from jobs.queue.batches import Batch
+from jobs.queue.scans import Scan
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.consumers import make_consumer, partition, turn

@@ -12,7 +12,7 @@ from django.test import override_settings
 
 from jobs.models import DeadLetter
 from jobs.queue import ISOLATED, SHARED, leases, settle
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
 from tests.model.stage import check_promise, claim, database_time, record, send, take_over
@@ -125,7 +125,7 @@ def a_wait_set_late_in_a_long_transaction_is_a_whole_one() -> None:
     with transaction.atomic():
         rows("SELECT pg_sleep(0.05)")
         began = database_time()
-        settle.put_back(held, [held.messages[0]], delay=5.0)
+        settle.requeue(held, [held.messages[0]], delay=5.0)
         ((waits,),) = rows("SELECT extract(epoch FROM visible_at - %s) FROM jobs_delivery", began)
     check_promise(waits >= 5, "I7: a retry comes sooner than the other side asked for")
 
@@ -147,8 +147,8 @@ def a_sleepers_ack_touches_nothing() -> None:
     _by_a_sleeper(record, "an ack")
 
 
-def a_sleepers_put_back_touches_nothing() -> None:
-    _by_a_sleeper(lambda held: settle.put_back(held, [held.messages[0]]), "a put back")
+def a_sleepers_requeue_touches_nothing() -> None:
+    _by_a_sleeper(lambda held: settle.requeue(held, [held.messages[0]]), "a requeue")
 
 
 def a_sleepers_renewal_touches_nothing() -> None:

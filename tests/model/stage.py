@@ -14,7 +14,8 @@ from jobs.messages import Message, NewMessage
 from jobs.models import Subscription
 from jobs.outbox import publish
 from jobs.queue import ISOLATED, batches, leases
-from jobs.queue.batches import Batch, Scan
+from jobs.queue.batches import Batch
+from jobs.queue.scans import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
 from tests.faults.crash import Points, count_points

@@ -9,11 +9,11 @@ from django.db import connection
 
 from jobs.models import DeadLetter
 from jobs.queue import Partition, batches
-from jobs.queue.batches import ScanResult
+from jobs.queue.scans import ScanResult
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
 from jobs.worker.partitions import PartitionTracker
-from jobs.worker.worker import drain
+from jobs.worker.process.groups import groups
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, queue_db, rows, send
 from tests.jobs.consumers import turn

@@ -7,7 +7,7 @@ import pytest
 from django.core import mail
 from django.utils import timezone
 
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests import cast
 from tests.browser.site import free_port
 from tests.mailers import use_email_url

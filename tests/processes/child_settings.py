@@ -4,7 +4,7 @@ import os
 import socket
 from datetime import timedelta
 
-from jobs.worker.children import pace
+from jobs.worker.external.children import pace
 from tests.jobs.process_settings import *  # noqa: F403
 from tests.jobs.process_settings import TASKS
 

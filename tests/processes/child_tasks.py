@@ -21,7 +21,7 @@ from django.db import connection, transaction
 from jobs.errors import TransientError
 from jobs.tasks import atomic, task_options
 from jobs.tasks.api import task_finished
-from jobs.worker.children import child
+from jobs.worker.external.children import child
 from tests.jobs.tasks.examples import customer, task
 
 leaked: list[bytes] = []

@@ -16,7 +16,7 @@ from jobs.errors import ChildDiedError, StoppedError, TimeLimitError
 from jobs.models import DeadLetter, Delivery, TaskRecord
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
-from jobs.worker.children.pool import IDLE_SECONDS
+from jobs.worker.external.children.pool import IDLE_SECONDS
 from jobs.worker.failures import WorkerCrashError
 from tests.jobs.conftest import effects
 from tests.jobs.tasks import examples

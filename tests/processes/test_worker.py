@@ -9,8 +9,8 @@ import pytest
 from django.db import connection
 
 from jobs.models import DeadLetter
-from jobs.queue.batches import IN_FLIGHT
-from jobs.worker.worker import HUNG
+from jobs.queue.markers import IN_FLIGHT
+from jobs.worker.process.worker import HUNG
 from tests.jobs.conftest import effects, rows
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 

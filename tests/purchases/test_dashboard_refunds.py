@@ -7,7 +7,7 @@ from django.core import mail
 from django.test import Client
 from django.utils import timezone
 
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.purchases.cast import alarms, check_books, state_of, work
 from tests.purchases.test_ordered_bottle import shipping_page
 from tests.purchases.test_payouts import order, paid

@@ -16,6 +16,7 @@ from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.database.schemas import find_schema, unquote
+from jobs.queue import markers
 from winecellar.deployment.database_roles import EVERYTHING, Role, declared_rights, role_name
 from winecellar.deployment.inventory import Inventory, take_inventory
 
@@ -48,7 +49,6 @@ SELECT relname FROM pg_class WHERE {IS_OWNERS} AND relkind IN ('r', 'p', 'v', 'm
 """  # noqa: S608
 MONTHS = f"SELECT relname FROM pg_class WHERE {IS_MONTH}"  # noqa: S608
 SEQUENCES = f"SELECT relname FROM pg_class WHERE {IS_OWNERS} AND relkind = 'S'"  # noqa: S608
-ATTEMPT_SEQUENCE_PREFIX = "jobs_attempt_"  # workers record their current messages there with setval
 HAS_OTHER_SCHEMAS = """
 SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname NOT IN ('public', 'information_schema'))
 """
@@ -103,7 +103,7 @@ def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
             _run(default, owner, unquote(find_schema()), *process_roles)
         for (sequence,) in fetch_tuples(SEQUENCES):
             _run("GRANT USAGE, SELECT ON SEQUENCE {} TO {}, {}", sequence, *process_roles)
-            if sequence.startswith(ATTEMPT_SEQUENCE_PREFIX):
+            if sequence.startswith(markers.SEQUENCE_PREFIX):  # workers set these with setval
                 _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
         for (table,) in fetch_tuples(TABLES):
             _grant_table(prefix, table, only_add=table in only_add_to)

@@ -22,7 +22,7 @@ from jobs.processes.command import ProcessCommand, run_command
 from jobs.processes.loops import StopSignal, retry_until_database_answers
 from jobs.processes.subprocesses import set_up_processes
 from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat, Program, Supervisor
-from jobs.worker.preloading import import_task_modules
+from jobs.worker.process.preloading import import_task_modules
 from winecellar import embedded_postgres
 from winecellar.config.log_config import show_only_problems
 from winecellar.deployment.backups.programs import BackupError

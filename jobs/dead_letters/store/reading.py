@@ -13,8 +13,8 @@ from jobs.dead_letters.filters import Selection, fingerprint
 from jobs.dead_letters.store.conditions import sql_conditions, where_clause
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import fetch_all, fetch_value
-from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
+from jobs.queue import ledger
 
 # One page of the list, newest first. An index returns the rows in order and the other conditions filter them, at most
 # `scan_limit` rows per page. If the scan ends at that limit, the last row it read comes too, with `matches` false.
@@ -234,13 +234,9 @@ def count_published_before(selection: Selection, time: datetime) -> int:
 
 def count_processed(messages: Sequence[DeadLetterMessage]) -> int:
     """Counts the messages that their consumer has already applied, according to the ledger."""
-    rows = [{"consumer": message.subscription, "event": message.event_id} for message in messages]
-    [row] = fetch_all(
-        "SELECT count(*) FROM jsonb_to_recordset(%s::jsonb) AS r (consumer text, event text)"
-        " JOIN processed_messages p ON p.consumer_name = r.consumer AND p.event_id = r.event",
-        [dumps(rows)],
-    )
-    return int(row.count)
+    consumers = {message.subscription for message in messages}
+    applied = ledger.find_applied(list(consumers), [message.event_id for message in messages])
+    return sum((message.subscription, message.event_id) in applied for message in messages)
 
 
 # Looks at a thousand dead letters of the selection.
@@ -261,14 +257,14 @@ def other_subscriptions(selection: Selection, *, undecided: bool = True) -> list
 
 
 # Everything recorded about one event, over all subscriptions.
-TIMELINE = """
+TIMELINE = f"""
 SELECT time, description FROM (
     SELECT published_at AS time, 'published as ' || type
            || coalesce(', re-adapted for ' || (attributes ->> 'only_for'), '') AS description
     FROM jobs_message WHERE event_id = %(event)s
     UNION ALL
-    SELECT p.processed_at, 'processed by ' || p.consumer_name
-    FROM processed_messages p WHERE p.event_id = %(event)s AND p.consumer_name IN (SELECT name FROM jobs_subscription)
+    SELECT applied.processed_at, 'processed by ' || s.name
+    FROM jobs_subscription s CROSS JOIN LATERAL {ledger.row_of("s.name", "%(event)s")} applied
     UNION ALL
     SELECT dead_lettered_at, 'dead-lettered by ' || subscription_name || ' as dead letter ' || id
     FROM jobs_deadletter WHERE event_id = %(event)s

@@ -11,6 +11,7 @@ from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
+from jobs.queue import ledger
 
 
 def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
@@ -65,10 +66,11 @@ def release(redrive: int) -> int:
 
 
 # Dead letters that failed again are settled when they are dead-lettered again.
-SETTLE_APPLIED = """
-UPDATE jobs_deadletter l SET outcome = CASE WHEN l.older THEN 'older' ELSE 'applied' END, settled_at = p.processed_at
-FROM processed_messages p
-WHERE l.redrive_id = %s AND l.outcome = 'sent' AND p.consumer_name = l.subscription_name AND p.event_id = l.event_id
+SETTLE_APPLIED = f"""
+UPDATE jobs_deadletter l
+SET outcome = CASE WHEN l.older THEN 'older' ELSE 'applied' END,
+    settled_at = {ledger.row_of("l.subscription_name", "l.event_id")}
+WHERE l.redrive_id = %s AND l.outcome = 'sent' AND EXISTS {ledger.row_of("l.subscription_name", "l.event_id")}
 """
 
 

@@ -16,10 +16,10 @@ from jobs.processes.liveness import LivenessServer
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.subprocesses import exit_now, require_unix, set_up_processes
 from jobs.processes.supervisor import WORKER, Heartbeat, Program, Supervisor
-from jobs.worker.children.handler import ChildLimits
-from jobs.worker.preloading import import_task_modules
-from jobs.worker.selection import UnknownNameError, select_subscriptions
-from jobs.worker.worker import Worker, drain
+from jobs.worker.external.children.handler import ChildLimits
+from jobs.worker.process.preloading import import_task_modules
+from jobs.worker.process.selection import UnknownNameError, select_subscriptions
+from jobs.worker.process.worker import Worker, drain
 
 
 class Command(ProcessCommand):

@@ -14,7 +14,7 @@ from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import Breaker, Subscription
 from jobs.processes.command import QueueCommand
 from jobs.queue import maintenance, message_log
-from jobs.worker import circuit_breaker
+from jobs.worker.external import circuit_breaker
 
 LIMITS = ("batch", "concurrency", "rate_per_second")
 

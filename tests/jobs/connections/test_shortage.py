@@ -1,6 +1,6 @@
 """How many effects run at once after refused connections."""
 
-from jobs.worker.connection_shortage import ShortageLimit
+from jobs.worker.external.connection_shortage import ShortageLimit
 
 
 def test_each_wave_of_refusals_halves_the_limit_once_and_one_effect_always_runs() -> None:

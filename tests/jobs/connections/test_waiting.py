@@ -17,11 +17,11 @@ from jobs.scheduler import cron, store
 from jobs.scheduler.job import Run
 from jobs.scheduler.runner import RunResult, execute_run
 from jobs.tasks import no_connection_wait
-from jobs.worker import connection_shortage
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.groups import groups
+from jobs.worker.external import connection_shortage
+from jobs.worker.process.groups import groups
+from jobs.worker.process.worker import drain
 from jobs.worker.retries import excuse_refused_connection
-from jobs.worker.worker import drain
 from tests.jobs.conftest import Publish
 from tests.jobs.connections.conftest import allow
 from tests.jobs.scheduler.conftest import schedule

@@ -23,7 +23,8 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, PastDelivery, Subscription
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import publish
-from jobs.worker.worker import drain
+from jobs.queue import ledger
+from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import Publish, make_visible
 from tests.jobs.test_settlement import fail_on
@@ -179,8 +180,8 @@ def test_a_delivery_that_is_settled_during_the_queries_is_not_reported_as_lost(
     (event_id,) = send("a")
     queries: list[str] = []
 
-    def settle_after_the_first(name: str) -> None:
-        query = getattr(store, name)
+    def settle_after_the_first(module: Any, name: str) -> None:
+        query = getattr(module, name)
 
         def run(*arguments: Any) -> Any:
             result = query(*arguments)
@@ -189,12 +190,12 @@ def test_a_delivery_that_is_settled_during_the_queries_is_not_reported_as_lost(
                 elsewhere(lambda: drain(["strict"]))
             return result
 
-        monkeypatch.setattr(store, name, run)
+        monkeypatch.setattr(module, name, run)
 
-    settle_after_the_first("load_queued_deliveries")
-    settle_after_the_first("load_applied_times")
+    settle_after_the_first(store, "load_queued_deliveries")
+    settle_after_the_first(ledger, "find_applied")
     assert timeline_of(event_id, "strict").state in (TimelineState.AVAILABLE, TimelineState.ACKED)
-    assert sorted(queries) == ["load_applied_times", "load_queued_deliveries"]
+    assert sorted(queries) == ["find_applied", "load_queued_deliveries"]
 
 
 def elsewhere(action: Callable[[], object]) -> None:

@@ -20,7 +20,7 @@ from jobs.metrics.counters import worker_counters
 from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from jobs.models import Delivery, Minute, Occurrence, Process, Sampler, Subscription
 from jobs.queue import maintenance
-from jobs.worker.worker import Worker, drain
+from jobs.worker.process.worker import Worker, drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, rows
 from tests.jobs.metrics.conftest import pass_time

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import make_visible
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import write, write_atomic

@@ -22,7 +22,7 @@ from jobs.task_list.filters import TaskFilter
 from jobs.task_list.services import TaskRequest
 from jobs.tasks import cancel
 from jobs.testing import run_job
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import echo, return_odd_values, write, write_atomic

@@ -17,7 +17,7 @@ from jobs.tasks import atomic
 from jobs.tasks.api import InvalidTask, TaskResultDoesNotExist
 from jobs.tasks.backend import QueueBackend
 from jobs.testing import run_job, run_pending
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible
 from tests.jobs.metrics.conftest import counting, pass_time
 from tests.jobs.tasks import examples

@@ -14,7 +14,7 @@ from jobs.models import DeadLetter, Delivery, Redrive, TaskRecord
 from jobs.queue import leases, maintenance
 from jobs.tasks import CancelOutcome, cancel, store
 from jobs.testing import run_pending
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible
 from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.jobs.tasks import examples

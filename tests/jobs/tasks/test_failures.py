@@ -16,7 +16,7 @@ from jobs.models import DeadLetter, Delivery, TaskRecord
 from jobs.tasks import handlers, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.testing import run_pending
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import WRITERS, write, write_atomic
@@ -156,8 +156,8 @@ def test_threads_keep_connections_as_django_is_set_and_replace_a_broken_one(
     max_age: int | None, sessions: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(connection.settings_dict, "CONN_MAX_AGE", max_age)
-    monkeypatch.setattr("jobs.worker.effect_threads.IDLE_SECONDS", 600)
-    monkeypatch.setattr("jobs.worker.effect_threads.TRUST_SECONDS", 600)
+    monkeypatch.setattr("jobs.worker.external.effect_threads.IDLE_SECONDS", 600)
+    monkeypatch.setattr("jobs.worker.external.effect_threads.TRUST_SECONDS", 600)
     seen = []
 
     def end_the_second(task_result: Any, **_: Any) -> None:

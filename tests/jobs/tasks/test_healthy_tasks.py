@@ -19,8 +19,8 @@ from jobs.models import DeadLetter, Delivery
 from jobs.queue import Partition, leases, settle
 from jobs.tasks import enqueue_many, handlers
 from jobs.tasks.backend import QueueBackend
-from jobs.worker import connection_shortage
-from jobs.worker.worker import drain
+from jobs.worker.external import connection_shortage
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible
 from tests.jobs.connections.conftest import allow, role
 from tests.jobs.metrics.conftest import counting, pass_time
@@ -127,7 +127,7 @@ def test_long_tasks_are_not_late_while_they_run_or_when_a_stopping_worker_requeu
     claim = leases.claim(Partition(Delivery.objects.first().subscription_id, 0), batch=11)
     pass_time(HALF_AN_HOUR)
     assert alarms() == {}
-    settle.put_back(claim, claim.messages[:1], charged=False)
+    settle.requeue(claim, claim.messages[:1], uses_attempt=False)
     assert alarms() == {}
 
 

@@ -16,7 +16,7 @@ from jobs.queue import Partition, leases
 from jobs.tasks import atomic, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.testing import run_pending
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import task, write, write_atomic, write_once
@@ -103,7 +103,7 @@ def test_task_itself_takes_the_options_and_using_keeps_them() -> None:
 def test_a_task_with_one_attempt_of_its_own_is_not_claimed_ahead() -> None:
     ids = [writer.enqueue("a").id for writer in (write_once, write, write_once, write)]
     partition = Partition(*Delivery.objects.values_list("subscription_id", "part").first())
-    claim = leases.claim(partition, batch=1, ahead=9, by_priority=True)
+    claim = leases.claim(partition, batch=1, prefetch=9, by_priority=True)
     assert [message.event_id for message in claim.messages] == ids[:2]
 
 

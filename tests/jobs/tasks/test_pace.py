@@ -2,7 +2,7 @@
 
 import pytest
 
-from jobs.worker.children.pace import Pace, TaskTimes, count_ahead, count_children
+from jobs.worker.external.children.pace import Pace, TaskTimes, count_ahead, count_children
 
 COMPUTES, WAITS, IS_SLOW = TaskTimes(0.001, 0.0009), TaskTimes(0.003, 0.0005), TaskTimes(1.0, 1.0)
 

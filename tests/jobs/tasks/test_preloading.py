@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from jobs.worker import preloading
+from jobs.worker.process import preloading
 
 
 def test_a_worker_for_tasks_imports_their_modules_and_survives_a_broken_one(

@@ -9,10 +9,10 @@ from django.db import connection, transaction
 from django.utils import timezone
 
 from jobs.models import Delivery
-from jobs.queue import Partition, batches, leases, maintenance, priorities
-from jobs.queue.batches import Scan
+from jobs.queue import Partition, batches, leases, maintenance, markers, priorities
 from jobs.queue.declared import subscription_ids
-from jobs.worker.worker import drain
+from jobs.queue.scans import Scan
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
 from tests.jobs.tasks import examples
@@ -53,7 +53,7 @@ def test_higher_priorities_start_first(writer: Any, levels: list[int]) -> None:
 def test_a_claim_ahead_goes_by_priority_then_by_age_and_passes_no_retry() -> None:
     ids = [enqueue(write, priority, "a").id for priority in (-1, 0, 7, 0, 7, 3, 0)]
     Delivery.objects.filter(event_id=ids[3]).update(receive_count=1)
-    claim = leases.claim(ordinary_partition(), batch=1, ahead=9, by_priority=True)
+    claim = leases.claim(ordinary_partition(), batch=1, prefetch=9, by_priority=True)
     assert [message.event_id for message in claim.messages] == [ids[2], ids[4], ids[5], ids[1]]
 
 
@@ -207,7 +207,7 @@ def test_finding_the_next_task_does_not_read_a_backlog(writer: Any, priority: in
                 urgency = priorities.rank_partitions(partition.subscription)[partition]
                 selection = priorities.select(partition, urgency.priority, 10)
                 assert batches.take(Scan(partition, "test", True, 10, selection=selection), 1).messages
-                batches.clear_attempt(partition)
+                markers.clear(partition)
             [(after,)] = rows(ROWS_READ)
             transaction.set_rollback(True)
         return after - before

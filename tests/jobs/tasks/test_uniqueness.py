@@ -10,7 +10,7 @@ from django.utils import timezone
 from jobs.models import Delivery, UniqueTaskKey
 from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
-from jobs.worker.worker import drain
+from jobs.worker.process.worker import drain
 from tests.jobs.conftest import make_visible
 from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.jobs.tasks import examples

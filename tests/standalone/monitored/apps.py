@@ -8,7 +8,7 @@ class MonitoredConfig(AppConfig):
 
     def ready(self) -> None:
         from jobs.tasks import attempts
-        from jobs.worker.children import pool, process
+        from jobs.worker.external.children import pool, process
 
         attempts.REPORT_SECONDS = pool.EXIT_SECONDS = process.EXIT_SECONDS = 60  # so that a busy machine loses nothing
         set_up.at("IN_READY")

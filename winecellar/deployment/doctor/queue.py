@@ -10,7 +10,7 @@ from django.db.models import Max, Min, Q
 from jobs.incidents.selectors import open_incidents
 from jobs.lib import database
 from jobs.models import Delivery, Process, ScheduledJob, Subscription
-from jobs.queue.batches import SEQUENCES
+from jobs.queue.markers import SEQUENCES
 from jobs.scheduler.job import load_schedule
 from jobs.subscriptions import load_routes
 from winecellar.deployment.doctor.finding import Finding, fail, ok, warn

@@ -13,8 +13,8 @@ from jobs.lib import contexts, tracing
 from jobs.lib.database.waiting import ConnectionWait, RefusedConnection
 from jobs.lib.effect_slots import current_effect
 from jobs.subscriptions import External
-from jobs.worker.effect_threads import EffectThreads
-from jobs.worker.effects import Effect
+from jobs.worker.external.effect_threads import EffectThreads
+from jobs.worker.external.effects import Effect
 from jobs.worker.handler_calls import call
 
 
@@ -78,7 +78,7 @@ class ThreadRunner:
     def note_claim(self, seconds: float) -> None:
         pass
 
-    def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
+    def requeue_not_begun(self, running: list[Effect]) -> list[Effect]:
         return []
 
     def stop_cancelled(self, event_id: str) -> None:

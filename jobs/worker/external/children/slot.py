@@ -12,9 +12,9 @@ from datetime import timedelta
 
 from jobs.errors import StoppedError, ThrottledError, TimeLimitError
 from jobs.lib.database.waiting import RefusedConnection
-from jobs.worker.children.line import ChildLine
-from jobs.worker.children.process import ChildProcess
-from jobs.worker.children.protocol import (
+from jobs.worker.external.children.line import ChildLine
+from jobs.worker.external.children.process import ChildProcess
+from jobs.worker.external.children.protocol import (
     ChildAnswer,
     ConcludeRequest,
     EndOfRequest,

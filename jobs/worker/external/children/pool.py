@@ -22,11 +22,11 @@ from jobs.conf import settings
 from jobs.errors import StoppedError
 from jobs.lib.database.waiting import RefusedConnection
 from jobs.messages import Message
-from jobs.worker.children.handler import InChildren
-from jobs.worker.children.pace import Pace, TaskTimes
-from jobs.worker.children.process import EXIT_SECONDS, ChildProcess, StartChild
-from jobs.worker.children.protocol import ChildAnswer, ConcludeRequest, PerformRequest
-from jobs.worker.children.slot import ChildSlot
+from jobs.worker.external.children.handler import InChildren
+from jobs.worker.external.children.pace import Pace, TaskTimes
+from jobs.worker.external.children.process import EXIT_SECONDS, ChildProcess, StartChild
+from jobs.worker.external.children.protocol import ChildAnswer, ConcludeRequest, PerformRequest
+from jobs.worker.external.children.slot import ChildSlot
 from jobs.worker.failures import note_logged
 
 IDLE_SECONDS = 30.0  # a new child may have to load the project

@@ -15,15 +15,15 @@ from jobs.errors import ChildDiedError
 from jobs.lib.database import leftovers
 from jobs.processes.launcher import Launcher
 from jobs.processes.own_files import socket_pair
-from jobs.worker.children.child import run_child
-from jobs.worker.children.handler import ChildLimits
-from jobs.worker.children.protocol import IN_MAIN_THREAD, IN_NEW_THREAD, TIME_LIMIT_SIGNAL, ChildChannel
+from jobs.worker.external.children.child import run_child
+from jobs.worker.external.children.handler import ChildLimits
+from jobs.worker.external.children.protocol import IN_MAIN_THREAD, IN_NEW_THREAD, TIME_LIMIT_SIGNAL, ChildChannel
 
 EXIT_SECONDS = 3.0  # for a child's exit handlers, which send the last spans and error reports
 STACKS_SECONDS = 1.0  # for a child to write its stacks and die
 MOST_STACK_BYTES = 2**16  # what a pipe holds
 # The frames of a stack from the child's loop on, which are the same for every task.
-OUR_FRAMES = re.compile(r'\n  File "[^\n]*/jobs/worker/children/child\.py".*(\n  .*)*')
+OUR_FRAMES = re.compile(r'\n  File "[^\n]*/jobs/worker/external/children/child\.py".*(\n  .*)*')
 
 
 class ChildProcess:

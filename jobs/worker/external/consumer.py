@@ -13,22 +13,21 @@ from typing import Any, cast
 from django.db import DEFAULT_DB_ALIAS
 
 from jobs.conf import settings
-from jobs.lib import deprecation
 from jobs.lib.database import close_connection, outage
 from jobs.lib.database.waiting import RefusedConnection
 from jobs.metrics.counters import worker_counters
 from jobs.models import Subscription
 from jobs.queue import Partition, leases
 from jobs.subscriptions import External, Route
-from jobs.worker.children.handler import InChildren
-from jobs.worker.children.runner import ProcessRunner
-from jobs.worker.circuit_breaker import CircuitState
-from jobs.worker.connection_shortage import ShortageLimit
 from jobs.worker.consumers import Host, Mode
-from jobs.worker.external_executor import ExternalExecutor, renewal_seconds
+from jobs.worker.external.children.handler import InChildren
+from jobs.worker.external.children.runner import ProcessRunner
+from jobs.worker.external.circuit_breaker import CircuitState
+from jobs.worker.external.connection_shortage import ShortageLimit
+from jobs.worker.external.executor import ExternalExecutor, renewal_seconds
+from jobs.worker.external.runners import Runner
+from jobs.worker.external.thread_runner import ThreadRunner
 from jobs.worker.poller import Poller, count_received, limit_to_rate
-from jobs.worker.runners import Runner
-from jobs.worker.thread_runner import ThreadRunner
 from jobs.worker.watchdog import Activity
 
 # How soon a consumer looks again at an open circuit breaker.
@@ -184,7 +183,7 @@ class ExternalConsumer:
         claim = leases.claim(
             partition,
             batch=1 if takes_suspect else count,
-            ahead=0 if takes_suspect else allowed - count,
+            prefetch=0 if takes_suspect else allowed - count,
             from_id=self.partitions.low_water_mark(partition),
             suspect_crashes=self.host.suspect_crashes if takes_suspect else 0,
             worker_number=self.poller.worker_number,
@@ -218,8 +217,5 @@ class ExternalConsumer:
     def find_hung(self) -> str | None:
         return self.activity.find_hung() or self.executor.find_hung()
 
-    def give_back(self) -> None:
-        self.executor.give_back()
-
-
-deprecation.keep_old_names(__name__)
+    def requeue_unfinished(self) -> None:
+        self.executor.requeue_unfinished()

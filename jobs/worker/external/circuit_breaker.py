@@ -24,7 +24,7 @@ from django.db import transaction
 from jobs.conf import settings
 from jobs.lib import database
 from jobs.lib.database import execute, fetch_tuples
-from jobs.worker.breaker_rules import BreakerRow
+from jobs.worker.external.breaker_rules import BreakerRow
 
 log = structlog.get_logger(__name__)
 

@@ -24,13 +24,13 @@ from jobs.messages import OWN_MAX_ATTEMPTS, Message
 from jobs.queue import settle
 from jobs.queue.notifications import notify_workers
 from jobs.subscriptions import Route
-from jobs.worker.children import pace
-from jobs.worker.children.handler import InChildren
-from jobs.worker.children.pool import Assignment, ChildPool
-from jobs.worker.children.process import StartChild
-from jobs.worker.children.protocol import ConcludeRequest, PerformRequest
-from jobs.worker.effects import Effect, Stage, in_groups
 from jobs.worker.error_copies import describe
+from jobs.worker.external.children import pace
+from jobs.worker.external.children.handler import InChildren
+from jobs.worker.external.children.pool import Assignment, ChildPool
+from jobs.worker.external.children.process import StartChild
+from jobs.worker.external.children.protocol import ConcludeRequest, PerformRequest
+from jobs.worker.external.effects import Effect, Stage, in_groups
 
 CORES = os.cpu_count() or 1
 MOST_CLAIMED = 64  # with those that run. If the worker dies, each of them loses a receive and waits for its lease
@@ -106,13 +106,13 @@ class ProcessRunner:
             effect.run(future)
         return assignment
 
-    def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
+    def requeue_not_begun(self, running: list[Effect]) -> list[Effect]:
         self._children.cancel_late()
         not_begun = [effect for effect in running if effect.future and effect.future.cancelled()]
         for group in in_groups(not_begun):
             claim, messages = group[0].claim, [effect.message for effect in group]
             with transaction.atomic():
-                lost = len(messages) - settle.put_back(claim, messages, charged=False)
+                lost = len(messages) - settle.requeue(claim, messages, uses_attempt=False)
                 if not lost or lost == len(self._handler.find_cancelled(messages)):  # no other worker has one
                     self._handler.undo_prepare(messages)
             notify_workers([claim.partition])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
-from jobs.worker.effects import Effect
+from jobs.worker.external.effects import Effect
 
 
 class Runner(Protocol):
@@ -22,7 +22,7 @@ class Runner(Protocol):
     def note_claim(self, seconds: float) -> None:
         """Is called after each claim, with the time that it took to claim and begin its messages."""
 
-    def put_back_not_begun(self, running: list[Effect]) -> list[Effect]:
+    def requeue_not_begun(self, running: list[Effect]) -> list[Effect]:
         """Puts the messages back that were claimed ahead and will not begin here. Returns their effects."""
 
     def stop_cancelled(self, event_id: str) -> None:

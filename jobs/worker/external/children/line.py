@@ -9,8 +9,8 @@ from contextlib import ExitStack, suppress
 from typing import Any
 
 from jobs.conf import settings
-from jobs.worker.children.process import ChildProcess
-from jobs.worker.children.protocol import ChildReady, EndOfRequest
+from jobs.worker.external.children.process import ChildProcess
+from jobs.worker.external.children.protocol import ChildReady, EndOfRequest
 
 LONGEST_POLL_SECONDS = 86_400.0  # poll() refuses more than 24 days
 

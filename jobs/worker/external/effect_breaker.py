@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from jobs.errors import AwayError, RejectedError, UnknownOutcomeError
 from jobs.queue.settle import clean_text
-from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
-from jobs.worker.effects import Effect
+from jobs.worker.external.circuit_breaker import CircuitBreaker, CircuitState
+from jobs.worker.external.effects import Effect
 from jobs.worker.retries import reason_of, shortest_wait
 
 

@@ -10,10 +10,10 @@ from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import External, Route, load_routes
 from jobs.worker import consumers
 from jobs.worker.consumers import Consumer, Host
-from jobs.worker.database_consumer import DatabaseConsumer
-from jobs.worker.external_consumer import ExternalConsumer
+from jobs.worker.external.consumer import ExternalConsumer
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.poller import Poller
+from jobs.worker.transactional.consumer import TransactionalConsumer
 
 SLOW_SECONDS = 1.0  # a consumer that is in a handler for longer does not count as available to other subscriptions
 
@@ -31,7 +31,7 @@ class ConsumerGroup:
         self.consumers: list[Consumer] = (
             [ExternalConsumer(self.poller, first, host)]
             if self.is_external
-            else [DatabaseConsumer(self.poller, host) for _ in range(count)]
+            else [TransactionalConsumer(self.poller, host) for _ in range(count)]
         )
         self.threads: dict[Consumer, threading.Thread] = {}  # with those of spare consumers
         self._applied_by_spares = 0
@@ -56,7 +56,7 @@ class ConsumerGroup:
         self.threads = {consumer: thread for consumer, thread in self.threads.items() if consumer not in ended}
         occupied = list(self.threads)
         if _are_slow(occupied) and self.subscriptions.keys() - self.partitions.served() and not self.is_external:
-            self._start(DatabaseConsumer(self.poller, self.host, is_spare=True), lambda: _are_slow(occupied))
+            self._start(TransactionalConsumer(self.poller, self.host, is_spare=True), lambda: _are_slow(occupied))
 
     def close(self) -> None:
         """Ends the idle threads and children of outside effects."""

@@ -33,24 +33,24 @@ from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat
 from jobs.queue import Partition
 from jobs.queue.notifications import Listener
 from jobs.queue.ready import ready_partitions
-from jobs.worker.children.handler import ChildLimits
-from jobs.worker.children.process import ChildProcess
 from jobs.worker.consumers import Consumer, Host, Mode
-from jobs.worker.groups import ConsumerGroup, groups, groups_for_drain
-from jobs.worker.isolation import Isolation
+from jobs.worker.external.children.handler import ChildLimits
+from jobs.worker.external.children.process import ChildProcess
 from jobs.worker.poller import PollThread
-from jobs.worker.reporter_watchdog import ReporterWatchdog
+from jobs.worker.process.groups import ConsumerGroup, groups, groups_for_drain
+from jobs.worker.process.isolation import Isolation
+from jobs.worker.process.reporter_watchdog import ReporterWatchdog
 
 log = structlog.get_logger(__name__)
 REPORT_SECONDS = 30
 HURRY_SECONDS = 0.1  # how soon a stopping worker notices that it should hurry
 LAST_ROUND_SECONDS = 1.5  # after the grace, for what consumers are just doing
-GIVE_BACK_SECONDS = 4.0  # after that
+REQUEUE_SECONDS = 4.0  # after that
 # The grace of a worker that has to be replaced. It is short, because no new worker starts meanwhile.
 FAULT_GRACE_SECONDS = 3.0
 ISOLATED_IDLE_POLLS = 3  # an isolated process ends after so many poll intervals without a suspect
 # Exit codes: not all could be given back, a handler or connection hangs, a consumer or the launcher ended by itself.
-NOT_GIVEN_BACK, HUNG, CONSUMER_ENDED = 1, 70, 71
+NOT_REQUEUED, HUNG, CONSUMER_ENDED = 1, 70, 71
 
 
 class Worker:
@@ -110,7 +110,7 @@ class Worker:
             if listener:
                 listener.close()
         log.info("worker.stopped" if is_worker else "isolated.stopped", applied=self._applied(), unsettled=unsettled)
-        return fault or (NOT_GIVEN_BACK if unsettled else 0)
+        return fault or (NOT_REQUEUED if unsettled else 0)
 
     def _supervise(self, watchdog: ReporterWatchdog) -> int:
         """Runs until the process should stop. Returns 0, or the exit code if a fault is the reason."""
@@ -169,13 +169,13 @@ class Worker:
         # In new threads, because a consumer's own may be in a handler, and because the database may not answer.
         done: list[Consumer] = []
         helpers = {
-            consumer: threading.Thread(target=_give_back, args=(consumer, done), daemon=True)
+            consumer: threading.Thread(target=_requeue_unfinished, args=(consumer, done), daemon=True)
             for consumer in threads
             if not consumer.is_idle()
         }
         for helper in helpers.values():
             helper.start()
-        join(list(helpers.values()), GIVE_BACK_SECONDS, self._heartbeat.beat)
+        join(list(helpers.values()), REQUEUE_SECONDS, self._heartbeat.beat)
         return [threads[consumer].name for consumer in helpers if consumer not in done]
 
     def _wait_for_isolated(self, *, until: float) -> None:
@@ -247,11 +247,11 @@ def _handle_suspects(limits: ChildLimits, subscription: str, heartbeat: Heartbea
     return Worker([subscription], heartbeat, Mode.ISOLATED, limits).run()
 
 
-def _give_back(consumer: Consumer, done: list[Consumer]) -> None:
-    recovery, deadline = Recovery("give_back"), time.monotonic() + GIVE_BACK_SECONDS
+def _requeue_unfinished(consumer: Consumer, done: list[Consumer]) -> None:
+    recovery, deadline = Recovery("requeue"), time.monotonic() + REQUEUE_SECONDS
     while time.monotonic() < deadline:
         try:
-            consumer.give_back()
+            consumer.requeue_unfinished()
         except Exception as error:
             time.sleep(recovery.failed(error))
         else:

@@ -19,19 +19,21 @@ from jobs.errors import LeaseLostError
 from jobs.lib import tracing
 from jobs.messages import Message, is_task
 from jobs.metrics.counters import worker_counters
-from jobs.queue import batches, settle
-from jobs.queue.batches import NOTHING_SCANNED, Batch, BatchAttempt, Scan, ScanResult
+from jobs.queue import batches, ledger, markers
+from jobs.queue.batches import Batch
+from jobs.queue.markers import Marker
+from jobs.queue.scans import NOTHING_SCANNED, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
-from jobs.worker.batch_sizes import BatchSize, SlowBatchError, TimedBatch
 from jobs.worker.failures import WorkerCrashError, dead_letter_poison, postpone_unknown_types, settle_failure
 from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
-from jobs.worker.poison import find_poison
 from jobs.worker.retries import excuse_refused_connection
+from jobs.worker.transactional.batch_sizes import BatchSize, SlowBatchError, TimedBatch
+from jobs.worker.transactional.poison import find_poison
 from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
 
-# A worker reports a failure within milliseconds. An attempt that is still open after this time was a crash.
+# A worker reports a failure within milliseconds. A marker that is still set after this time was a crash.
 CRASH_GRACE_SECONDS = 0.05
 
 
@@ -63,7 +65,7 @@ class BatchExecutor:
         self.size = size
         self.applied = 0
         self.batch: Batch | None = None  # while its transaction is open
-        self._crashed: BatchAttempt | None = None  # the attempt that looked like a crash in the last scan
+        self._crashed: Marker | None = None  # the marker that looked like a crash in the last scan
         self._check_ledger = False
 
     def run(self, size: int) -> ScanResult:
@@ -73,7 +75,7 @@ class BatchExecutor:
             result, further = self._run_transaction(min(sizes.pop(), self.size.limit))
             if self.stopping():
                 break  # nothing is in flight between two transactions
-            sizes += filter(None, further)
+            sizes += further
         return result
 
     def _run_transaction(self, size: int) -> tuple[ScanResult, list[int]]:
@@ -85,23 +87,19 @@ class BatchExecutor:
                 batch = batches.take(scan, size, check_ledger=self._check_ledger)
                 self.on_scan(scan, batch, size)
                 if batch.crashed is not None and batch.crashed == self._crashed:
-                    batches.charge_crash(scan, batch.crashed)
+                    markers.count_crash(scan, batch.crashed)
                 elif batch.messages:
                     self.batch = batch
                     self._handle(batch)
         except batches.AlreadyAppliedError:
-            batches.clear_attempt(scan.partition)
+            markers.clear(scan.partition)
             self._check_ledger = True
             return NOTHING_SCANNED, [size]
         except HANDLER_ERRORS as error:
             raise_if_disconnected(session, error)
             if self.batch is None:
                 raise
-            try:
-                poison = self._dead_letter_poison(batch, error)  # first, so that a check that crashes is noticed
-            finally:
-                batches.clear_attempt(scan.partition)
-            return batch.scan, [len(batch.messages) - poison] if poison else self._fail(batch, error)
+            return batch.scan, self._recover(batch, error)
         finally:
             self.batch = None
         if batch.crashed is not None:
@@ -123,7 +121,7 @@ class BatchExecutor:
             raise WorkerCrashError(self.route.receive_limit_of(used_up))
         fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
         if batch.fresh is not None:
-            settle.record_suppressed(self.route.name, messages, batch.fresh)
+            ledger.record_suppressed(self.route.name, messages, batch.fresh)
         with (
             tracing.process(self.route.name, messages),
             structlog.contextvars.bound_contextvars(subscription=self.route.name, event_id=messages[0].event_id),
@@ -142,6 +140,17 @@ class BatchExecutor:
             self.size.record(len(messages), time.monotonic() - began)
             if timed.was_stopped:  # whatever the handler made of that error
                 raise SlowBatchError
+
+    def _recover(self, batch: Batch, error: BaseException) -> list[int]:
+        """Deals with a batch that was rolled back. Returns the sizes of the batches to try next, in reverse order."""
+        try:
+            poison = self._dead_letter_poison(batch, error)  # while the marker is set, since the check may crash
+        finally:
+            markers.clear(batch.partition)
+        if not poison:
+            return self._fail(batch, error)
+        healthy = len(batch.messages) - poison
+        return [healthy] if healthy else []
 
     def _dead_letter_poison(self, batch: Batch, error: BaseException) -> int:
         """Dead-letters the messages of a failed batch that the route's check refuses. Returns their number."""

@@ -9,7 +9,7 @@ from typing import Any
 from jobs.messages import Message
 from jobs.queue.leases import RecordStatement
 from jobs.subscriptions import External
-from jobs.worker.effects import Effect, Stage
+from jobs.worker.external.effects import Effect, Stage
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -30,8 +30,9 @@ from jobs.processes import exporters, sigterm
 from jobs.processes.launcher import kill_others_of_our_group
 from jobs.processes.own_files import open_socket
 from jobs.subscriptions import load_routes
-from jobs.worker.children.handler import ChildLimits, InChildren
-from jobs.worker.children.protocol import (
+from jobs.worker.error_copies import describe
+from jobs.worker.external.children.handler import ChildLimits, InChildren
+from jobs.worker.external.children.protocol import (
     IN_MAIN_THREAD,
     TIME_LIMIT_SIGNAL,
     ChildAnswer,
@@ -43,8 +44,7 @@ from jobs.worker.children.protocol import (
     PerformRequest,
     encode,
 )
-from jobs.worker.effect_threads import IDLE_SECONDS, is_in_atomic_block, with_usable_connections
-from jobs.worker.error_copies import describe
+from jobs.worker.external.effect_threads import IDLE_SECONDS, is_in_atomic_block, with_usable_connections
 
 with suppress(ImportError):  # Windows lacks it, and loads this module without ever starting a child
     import resource

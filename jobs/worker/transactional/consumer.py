@@ -7,12 +7,13 @@ import time
 from collections import defaultdict
 from typing import Any
 
-from jobs.queue import Partition, batches, priorities
-from jobs.queue.batches import Batch, Scan
-from jobs.worker.batch_executor import BatchExecutor
-from jobs.worker.batch_sizes import FIRST_BATCH, SMALL_BATCH, BatchSize, SmallBatchPauses
+from jobs.queue import Partition, markers, priorities
+from jobs.queue.batches import Batch
+from jobs.queue.scans import Scan
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.poller import Poller, count_received, limit_to_rate
+from jobs.worker.transactional.batch_sizes import FIRST_BATCH, SMALL_BATCH, BatchSize, SmallBatchPauses
+from jobs.worker.transactional.executor import BatchExecutor
 from jobs.worker.watchdog import Activity
 
 # How many batches in a row a consumer takes from one partition while others have work too.
@@ -22,7 +23,7 @@ MAX_SUSPECTS_IN_A_ROW = 100
 SPARE_PAUSE_SECONDS = 0.1
 
 
-class DatabaseConsumer:
+class TransactionalConsumer:
     """Applies effects in our Postgres, one batch after another.
 
     A spare consumer serves only subscriptions that no other consumer of its process serves.
@@ -185,7 +186,7 @@ class DatabaseConsumer:
     def is_idle(self) -> bool:
         return self._executor is None
 
-    def give_back(self) -> None:
+    def requeue_unfinished(self) -> None:
         """Postgres rolls the batch back when the process ends. Unless it hangs, nobody should take that for a crash."""
         if (batch := self._current_batch()) and not self.find_hung():
-            batches.clear_attempt(batch.partition)
+            markers.clear(batch.partition)

@@ -24,9 +24,10 @@ from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
 from jobs.subscriptions import External, Route
 from jobs.worker import failures
-from jobs.worker.children.handler import InChildren
-from jobs.worker.effect_breaker import EffectBreaker
-from jobs.worker.effects import Effect, Stage, in_groups
+from jobs.worker.external.children.handler import InChildren
+from jobs.worker.external.effect_breaker import EffectBreaker
+from jobs.worker.external.effects import Effect, Stage, in_groups
+from jobs.worker.external.runners import Runner
 from jobs.worker.handler_calls import (
     HANDLER_ERRORS,
     call_in_transaction,
@@ -36,7 +37,6 @@ from jobs.worker.handler_calls import (
     raise_if_disconnected,
 )
 from jobs.worker.retries import Retry, excuse_refused_connection, reason_of
-from jobs.worker.runners import Runner
 from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
@@ -75,15 +75,15 @@ class ExternalExecutor:
 
     def advance(self) -> int:
         """Takes each effect as far as it can go now. Returns how many have ended since the last call."""
-        self._put_back_not_begun()
+        self._requeue_not_begun()
         self._renew_leases()
         ended = self._collect()
         self.begin_and_settle()
         self._runner.look_for_cancelled(self._in(Stage.RUNNING))
         return ended
 
-    def _put_back_not_begun(self) -> None:
-        self._forget(self._runner.put_back_not_begun(self._in(Stage.RUNNING)))
+    def _requeue_not_begun(self) -> None:
+        self._forget(self._runner.requeue_not_begun(self._in(Stage.RUNNING)))
 
     def begin_and_settle(self) -> None:
         """Starts the claimed effects, and then settles those that have ended or are no longer wanted.
@@ -114,7 +114,7 @@ class ExternalExecutor:
             elif message.event_id in claim.processed:
                 effect.finish()
             elif message.event_id in begun:  # such as a repeated redrive: it waits until the ledger has the first
-                settle.put_back(claim, [message], delay=DUPLICATE_DELAY_SECONDS, charged=False)
+                settle.requeue(claim, [message], delay=DUPLICATE_DELAY_SECONDS, uses_attempt=False)
                 self._forget([effect])
             else:
                 begun.add(message.event_id)
@@ -252,7 +252,7 @@ class ExternalExecutor:
             error = excuse_refused_connection(error)
         try:
             if self._runner.was_interrupted(effect):
-                failures.give_back(claim, self.route, message, error)
+                failures.requeue_unfinished(claim, self.route, message, error)
             elif effect.future and effect.future.exception() is None:
                 cause = DeadLetter.Cause.PERMANENT if isinstance(error, PermanentError) else DeadLetter.Cause.EXHAUSTED
                 failures.dead_letter(claim, self.route, message, cause, error, NOT_RECORDED)
@@ -297,29 +297,29 @@ class ExternalExecutor:
         for effect in effects:
             effect.has_lease = effect.message.id in renewed
 
-    def give_back(self) -> None:
+    def requeue_unfinished(self) -> None:
         """Settles what has ended, and puts the rest back uncharged. Leaves what hangs to the end of its lease."""
         hangs = self._activity.find_hung()
         self._activity.cut()  # the consumer's transaction may have locked deliveries
         self._runner.stop()
-        self._put_back_not_begun()
+        self._requeue_not_begun()
         self._collect()
         overdue = self._overdue()
         for effect in self._in(Stage.RUNNING) + ([] if hangs else self._in(Stage.CLAIMED)):
             if effect not in overdue:
                 if effect.future:
-                    failures.give_back(effect.claim, self.route, effect.message)
+                    failures.requeue_unfinished(effect.claim, self.route, effect.message)
                 else:
-                    settle.put_back(effect.claim, [effect.message], charged=False)
+                    settle.requeue(effect.claim, [effect.message], uses_attempt=False)
                 task = failures.task_field(effect.message)
                 log.info("effect.given_back", subscription=self.route.name, event_id=effect.message.event_id, **task)
                 self._forget([effect])
         self._record_a_last_time()
         for effect in self._in(Stage.FINISHED):
             if effect.future is None:
-                settle.put_back(effect.claim, [effect.message], charged=False)
+                settle.requeue(effect.claim, [effect.message], uses_attempt=False)
             elif self.handler.may_repeat and not hangs:  # a `record` that hangs would stop one worker after another
-                failures.give_back(effect.claim, self.route, effect.message, effect.error)
+                failures.requeue_unfinished(effect.claim, self.route, effect.message, effect.error)
                 self._forget([effect])
             else:  # its result ends with this process, and putting it back would repeat it
                 effect.fail(effect.error or StoppedError("the worker stopped before `record` had returned"))

@@ -12,8 +12,8 @@ from django.db import transaction
 
 from jobs.errors import PermanentError
 from jobs.messages import Message
-from jobs.worker.batch_sizes import SlowBatchError, TimedBatch
 from jobs.worker.handler_calls import HANDLER_ERRORS
+from jobs.worker.transactional.batch_sizes import SlowBatchError, TimedBatch
 
 
 def find_poison(check: Callable[[Message], object], messages: Sequence[Message]) -> dict[Message, PermanentError]:
