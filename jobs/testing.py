@@ -18,8 +18,8 @@ from jobs.processes.registry import process_name
 from jobs.queue.flush import empty_queue as reset
 from jobs.scheduler import cron, store
 from jobs.scheduler.job import Run, load_schedule
-from jobs.scheduler.rules import SlotOutcome
 from jobs.scheduler.runner import call_handler
+from jobs.slots import SlotOutcome
 from jobs.subscriptions import load_routes
 from jobs.worker.handler_calls import HANDLER_ERRORS, handler_failed
 from jobs.worker.process.worker import drain

@@ -22,8 +22,8 @@ from alerts.deliver.email.found_wines import describe_alert
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
 from alerts.eligibility import gets_alert_emails, with_owner
 from alerts.models import HAS_SIMILAR_WINES, Alert
+from jobs.downtime.running_time import read_downtimes
 from jobs.incidents.rules import Downtimes
-from jobs.incidents.running_time import read_downtimes
 from jobs.scheduler.job import Run
 from pricing.models import AnyOffer, FollowedBottle, Listing, Wine
 from pricing.regions.formats import written_for

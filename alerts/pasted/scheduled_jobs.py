@@ -11,7 +11,7 @@ from django.db.models import Exists, OuterRef
 from alerts.cover.wines import select_wines_of
 from alerts.eligibility import gets_alert_emails
 from alerts.models import Alert, PageRequest
-from jobs.incidents.running_time import read_downtimes
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run

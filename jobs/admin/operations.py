@@ -20,7 +20,7 @@ from django.template.loader import render_to_string
 from django.urls import path
 from django.utils.decorators import method_decorator
 
-from jobs import labels
+from jobs import labels, views
 from jobs.admin.base import QueueAdmin
 from jobs.admin.charts import QueueChart, draw_queue_chart
 from jobs.conf import settings
@@ -29,12 +29,11 @@ from jobs.incidents.alarms import BREAKER_ALARMS, Condition
 from jobs.incidents.rules import WORKER_SILENT_AFTER, check_breakers
 from jobs.incidents.runbooks import next_page, runbook_url
 from jobs.incidents.selectors import CurrentState, current_state, last_checked_at, list_symptoms, name_symptom
+from jobs.incidents.snapshot import JobHeartbeat, MetricsSnapshot, read_metrics
 from jobs.lib import database, plurals
 from jobs.lib.time_format import span
-from jobs.metrics import views
 from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics, time_since
 from jobs.metrics.history import read_history
-from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_metrics
 from jobs.models import Incident, Process, Subscription
 
 THRESHOLDS = {"warn_share": settings.ALARM_WARN_SHARE, "page_share": settings.ALARM_PAGE_SHARE}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from jobs.conf import settings
-from jobs.incidents.running_time import read_downtimes
+from jobs.downtime.running_time import read_downtimes
 
 
 def removal_time(dead_lettered_at: datetime) -> datetime:

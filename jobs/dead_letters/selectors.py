@@ -24,9 +24,9 @@ from jobs.dead_letters import expiry, store
 from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.schema_diff import FieldDifference, compare_with_schema, format_value
 from jobs.hooks import RawSource, load_dead_letter_hooks
+from jobs.lib.masking import mask_positional
 from jobs.lib.plurals import count_of
 from jobs.models.dead_letters import AuditEntry, DeadLetter, Redrive, RedriveOutcome
-from jobs.task_list.texts import mask_positional
 
 SENT_OUTCOMES = (RedriveOutcome.SENT, RedriveOutcome.APPLIED, RedriveOutcome.OLDER, RedriveOutcome.FAILED_AGAIN)
 

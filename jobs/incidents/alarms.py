@@ -12,6 +12,8 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
+from jobs.downtime import DATABASE_UNAVAILABLE, SITE_WAS_OFF
+
 
 class Severity(StrEnum):
     WARN = "warn"
@@ -98,13 +100,8 @@ class HealthCheck:
 WARN, PAGE = Severity.WARN, Severity.PAGE
 # Subjects that others depend on.
 DATABASE, SCHEDULER, WORKER = "database", "scheduler", "worker"
-# Explains every other alarm: what the monitor finds after an outage is its consequence.
-DATABASE_UNAVAILABLE = "database-away"
-# The title of that alarm if the cause is a full disk, and the runbook for it if the project has one.
+# The title of DATABASE_UNAVAILABLE if the cause is a full disk, and the runbook for it if the project has one.
 FULL_DISK_TITLE, FULL_DISK_RUNBOOK = "The database's disk is full", "disk#the-disk-is-full"
-# Explains what is late after everything was switched off, for as long as the site may take to catch up.
-SITE_WAS_OFF = "site-was-off"
-OUTAGE_ALARMS = (DATABASE_UNAVAILABLE, SITE_WAS_OFF)
 
 PROCESS_ALARMS = {
     SITE_WAS_OFF: Alarm("The site was off", WARN, "site-was-off"),

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from jobs.downtime.running_time import find_unrecorded_downtime
 from jobs.incidents import rules, store
-from jobs.incidents.running_time import find_unrecorded_downtime
 
 
 def notice_downtime() -> None:

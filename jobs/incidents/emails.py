@@ -12,11 +12,11 @@ from django.template.loader import render_to_string
 
 from jobs.conf import settings
 from jobs.dead_letters.selectors import username
+from jobs.downtime import SITE_WAS_OFF
 from jobs.email.assembly import assemble_email
 from jobs.email.headers import verbatim_headers
 from jobs.email.message_ids import stable_message_id
 from jobs.incidents import runbooks, selectors
-from jobs.incidents.alarms import SITE_WAS_OFF
 from jobs.lib.time_format import span, span_in_words, utc
 from jobs.lib.unique_names import unique_name
 from jobs.models import Incident, IncidentNotification

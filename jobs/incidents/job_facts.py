@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 
 from jobs.conf import settings
+from jobs.downtime.running_time import read_downtimes
 from jobs.incidents.rules import Downtimes, JobFacts, RunFacts
-from jobs.incidents.running_time import read_downtimes
 from jobs.lib.database import fetch_all
 from jobs.scheduler import cron
 from jobs.scheduler.job import Job

@@ -20,6 +20,7 @@ from django.db.models import Max, Min, Sum
 
 from jobs.conf import settings
 from jobs.dead_letters.store import counting
+from jobs.downtime.running_time import read_downtimes
 from jobs.hooks import database_disk_is_full, load_dead_letter_hooks
 from jobs.incidents import notifications, rules
 from jobs.incidents import store as incidents_store
@@ -41,7 +42,7 @@ from jobs.incidents.due_checks import DueChecks
 from jobs.incidents.idle_breakers import list_providers, probe_idle_breakers
 from jobs.incidents.job_facts import read_job_facts
 from jobs.incidents.runbooks import all_alarms, product_checks
-from jobs.incidents.running_time import read_downtimes
+from jobs.incidents.snapshot import QueueSnapshot, read_queue_metrics
 from jobs.lib import database, healthchecks_ping
 from jobs.lib.database import (
     connection_is_lost,
@@ -57,7 +58,6 @@ from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
 from jobs.metrics.history import ARRIVAL_SLOT
-from jobs.metrics.snapshot import QueueSnapshot, read_queue_metrics
 from jobs.models import Breaker, PartitionCount, Process, Subscription
 from jobs.processes import registry
 from jobs.queue import settle

@@ -17,10 +17,10 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from jobs.conf import settings
+from jobs.downtime import SITE_WAS_OFF
+from jobs.downtime.running_time import read_downtimes
 from jobs.hooks import load_declaration
-from jobs.incidents.alarms import SITE_WAS_OFF
 from jobs.incidents.emails import compose_email
-from jobs.incidents.running_time import read_downtimes
 from jobs.incidents.webhook import post_webhook
 from jobs.lib.database import in_transaction, time_limited
 from jobs.models import Incident, IncidentNotification

@@ -9,7 +9,8 @@ from django.db.models import F, Max, Q, QuerySet
 
 from jobs.conf import settings
 from jobs.dead_letters import store as dead_letters_store
-from jobs.incidents.alarms import CHECK_ALARMS, SITE_WAS_OFF
+from jobs.downtime import SITE_WAS_OFF
+from jobs.incidents.alarms import CHECK_ALARMS
 from jobs.incidents.runbooks import all_alarms, select_dead_letters
 from jobs.lib.time_format import utc
 from jobs.models import Incident, Process

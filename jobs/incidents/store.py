@@ -17,8 +17,9 @@ from django.db.models.functions import Now
 
 from jobs.conf import settings
 from jobs.dead_letters.store import write_audit
+from jobs.downtime import SITE_WAS_OFF
 from jobs.incidents import notifications, selectors
-from jobs.incidents.alarms import SITE_WAS_OFF, Condition, Severity
+from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.notifications import Change
 from jobs.incidents.rules import IncidentStep, find_cause, next_step
 from jobs.incidents.runbooks import all_alarms, default_title, released_name

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from typing import Any
 
 import simplejson
@@ -49,3 +50,11 @@ def mask_plain_text(text: str) -> str:
             parts += [text[copied_until : value.start()], MASK]
             copied_until = value.end()
     return _PASSWORD_IN_URL.sub(rf"\1{MASK}", "".join(parts) + text[copied_until:])
+
+
+def mask_positional(body: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Returns a task's message without the secrets that were passed by position, and so have no name there."""
+    if "hidden_args" not in body:
+        return body
+    args = [MASK if position in body["hidden_args"] else value for position, value in enumerate(body["args"])]
+    return {**body, "args": args}

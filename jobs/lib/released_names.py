@@ -42,6 +42,7 @@ MOVED = {
     "jobs.lib.migrations": "django.db.migrations",
     "jobs.lib.safe_http": "security.safe_http",
     "jobs.lib.signed_links": "security.signed_links",
+    "jobs.metrics.views": "jobs.views",
     "jobs.schedule.declared": "jobs.scheduler.job",
     "jobs.schedule.run": "jobs.scheduler.job",
     "jobs.worker.external_consumer": "jobs.worker.external.consumer",

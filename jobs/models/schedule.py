@@ -12,7 +12,7 @@ from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
-from jobs.scheduler import rules
+from jobs.slots import SlotOrigin, SlotOutcome
 
 
 class ScheduledJob(models.Model):
@@ -65,19 +65,19 @@ class JobRun(models.Model):
     """A nominal time of a job, and its outcome."""
 
     class Outcome(models.TextChoices):
-        WAITING = rules.SlotOutcome.WAITING.value, "waiting"
-        RUNNING = rules.SlotOutcome.RUNNING.value, "running"
-        RAN = rules.SlotOutcome.RAN.value, "ran"
-        FAILED = rules.SlotOutcome.FAILED.value, "failed"
-        CRASHED = rules.SlotOutcome.CRASHED.value, "crashed"
-        SKIPPED = rules.SlotOutcome.SKIPPED.value, "skipped, because the previous run was still running"
-        MISSED = rules.SlotOutcome.MISSED.value, "missed and skipped"
-        PAUSED = rules.SlotOutcome.PAUSED.value, "skipped, because the job was paused"
+        WAITING = SlotOutcome.WAITING.value, "waiting"
+        RUNNING = SlotOutcome.RUNNING.value, "running"
+        RAN = SlotOutcome.RAN.value, "ran"
+        FAILED = SlotOutcome.FAILED.value, "failed"
+        CRASHED = SlotOutcome.CRASHED.value, "crashed"
+        SKIPPED = SlotOutcome.SKIPPED.value, "skipped, because the previous run was still running"
+        MISSED = SlotOutcome.MISSED.value, "missed and skipped"
+        PAUSED = SlotOutcome.PAUSED.value, "skipped, because the job was paused"
 
     class Origin(models.TextChoices):
-        SLOT = rules.SlotOrigin.SLOT.value, "scheduled"
-        CAUGHT_UP = rules.SlotOrigin.CAUGHT_UP.value, "caught up after a missed time"
-        BY_HAND = rules.SlotOrigin.BY_HAND.value, "started manually"
+        SLOT = SlotOrigin.SLOT.value, "scheduled"
+        CAUGHT_UP = SlotOrigin.CAUGHT_UP.value, "caught up after a missed time"
+        BY_HAND = SlotOrigin.BY_HAND.value, "started manually"
 
     id = models.BigAutoField(primary_key=True)
     job = models.ForeignKey(ScheduledJob, models.PROTECT, db_column="job", db_index=False, related_name="runs")

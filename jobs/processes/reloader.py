@@ -20,9 +20,9 @@ from types import FrameType
 import structlog
 from django.core.management import CommandError
 
+from jobs.lib.task_discovery import task_modules
 from jobs.processes import own_files
 from jobs.processes.subprocesses import STOP_SIGNALS
-from jobs.tasks.discovery import task_modules
 
 log = structlog.get_logger(__name__)
 

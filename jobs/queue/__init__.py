@@ -14,7 +14,7 @@ ready           finds the partitions that have work; notifications tells workers
 progress        tells a handler whether another subscription has caught up
 starting_marks  finds where a new worker starts to scan them
 rates           keeps the rates at which workers may handle them
-declared        creates the subscriptions that the code declares; maintenance changes them for operators
+declared        creates the subscriptions that the code declares (jobs/maintenance.py changes them for operators)
 message_log     reads the log; months creates and drops its partitions; retention deletes other old rows
 """
 

@@ -20,10 +20,11 @@ from django.db import transaction
 
 from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.hooks import load_declaration
+from jobs.lib.any_task import AnyTask
 from jobs.scheduler import store
 from jobs.scheduler.cron import BadCronError, in_numbers, longest_gap, validate
 from jobs.scheduler.rules import CatchUp, Overlap
-from jobs.scheduler.scheduled_task import AnyTask, ScheduledTask, find_task
+from jobs.scheduler.scheduled_task import ScheduledTask, find_task
 from jobs.tasks.periodic_tasks import find_periodic_tasks
 
 __all__ = ["CatchUp", "Job", "Overlap", "Run", "Zone", "declared_jobs", "load_schedule"]

@@ -12,7 +12,7 @@ from django.db import Error, connection
 from jobs.conf import settings
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run
-from jobs.scheduler.rules import SlotOutcome
+from jobs.slots import SlotOutcome
 
 log = structlog.get_logger(__name__)
 

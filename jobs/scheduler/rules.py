@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
+from jobs.slots import SlotOrigin, SlotOutcome
+
 
 class Overlap(StrEnum):
     """What happens to a slot that comes while the job still runs."""
@@ -42,27 +44,6 @@ class CatchUp:
 
     def __str__(self) -> str:
         return f"each (at most {self.most})" if self.kind == "each" else self.kind
-
-
-class SlotOutcome(StrEnum):
-    """The state of a slot. All but the first two are final."""
-
-    WAITING = "waiting"
-    RUNNING = "running"
-    RAN = "ran"
-    FAILED = "failed"
-    CRASHED = "crashed"
-    SKIPPED = "skipped"
-    MISSED = "missed"
-    PAUSED = "paused"
-
-
-class SlotOrigin(StrEnum):
-    """Why a slot runs: on schedule, to catch up, or because a person requested it."""
-
-    SLOT = "slot"
-    CAUGHT_UP = "caught_up"
-    BY_HAND = "by_hand"
 
 
 @dataclass(frozen=True)

@@ -19,8 +19,8 @@ from jobs.processes import own_files, sigterm
 from jobs.processes.subprocesses import Subprocess
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run, load_schedule
-from jobs.scheduler.rules import SlotOutcome
 from jobs.scheduler.runner import execute_run, record_crash
+from jobs.slots import SlotOutcome
 from jobs.worker.retries import reason_of
 
 log = structlog.get_logger(__name__)

@@ -23,7 +23,7 @@ from jobs.processes import sigterm
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
-from jobs.scheduler.rules import SlotOutcome
+from jobs.slots import SlotOutcome
 from jobs.worker.handler_calls import HANDLER_ERRORS, call
 from jobs.worker.retries import FailureKind, classify, longest_backoff, reason_of
 

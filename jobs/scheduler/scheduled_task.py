@@ -7,21 +7,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
-from typing import Any, Protocol, runtime_checkable
+from typing import Any
+
+from jobs.lib.any_task import AnyTask
 
 SLOT_PARAMETER = "scheduled_for"
-
-
-@runtime_checkable
-class AnyTask(Protocol):
-    """What `@task` returns."""
-
-    @property
-    def func(self) -> Any: ...
-    @property
-    def takes_context(self) -> bool: ...
-    def enqueue(self, *args: Any, **kwargs: Any) -> Any: ...
-    def get_backend(self) -> Any: ...
 
 
 @dataclass(frozen=True)

@@ -18,9 +18,10 @@ from jobs.conf import settings
 from jobs.processes import registry
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job
-from jobs.scheduler.rules import PlannedSlot, SlotOutcome
+from jobs.scheduler.rules import PlannedSlot
 from jobs.scheduler.run_processes import RunProcesses
 from jobs.scheduler.runner import recover_expired_runs
+from jobs.slots import SlotOutcome
 
 log = structlog.get_logger(__name__)
 CHECK_PROCESSES_SECONDS = 0.5

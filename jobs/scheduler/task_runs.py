@@ -18,8 +18,8 @@ from jobs.errors import PermanentError
 from jobs.lib import healthchecks_ping
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run
-from jobs.scheduler.rules import SlotOutcome
 from jobs.scheduler.scheduled_task import ScheduledTask
+from jobs.slots import SlotOutcome
 from jobs.tasks import store as tasks_store
 
 log = structlog.get_logger(__name__)

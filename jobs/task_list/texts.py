@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from jobs.hooks import load_dead_letter_hooks
-from jobs.lib.masking import MASK
+from jobs.lib.masking import mask_positional
 from jobs.messages import replace_unstorable
 
 
@@ -22,14 +22,6 @@ def format_arguments(body: Mapping[str, Any]) -> str:
     positional = [_as_json(value) for value in args]
     named = [f"{name}={_as_json(value)}" for name, value in kwargs.items()]
     return ", ".join(positional + named)
-
-
-def mask_positional(body: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Returns a task's message without the secrets that were passed by position, and so have no name there."""
-    if "hidden_args" not in body:
-        return body
-    args = [MASK if position in body["hidden_args"] else value for position, value in enumerate(body["args"])]
-    return {**body, "args": args}
 
 
 def format_return_value(json_text: str) -> str:

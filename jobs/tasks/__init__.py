@@ -5,7 +5,7 @@ bulk            enqueues many calls at once
 atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
 options         lets a task declare its attempts, backoff and time limit, and that it is unique
 uniqueness      lets a call join the same task that waits; call_keys reads keys from arguments, also for the order
-periodic_tasks  lets a task declare its schedule; discovery finds the modules of tasks
+periodic_tasks  lets a task declare its schedule
 cancelling      cancels tasks that wait or run
 routes          declares two subscriptions for each queue name
 ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other

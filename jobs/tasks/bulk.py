@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from jobs.scheduler.scheduled_task import AnyTask
+from jobs.lib.any_task import AnyTask
 
 Arguments = tuple[Sequence[Any], Mapping[str, Any]]
 

@@ -14,8 +14,8 @@ from typing import Any, TypeVar
 from django.core.exceptions import ImproperlyConfigured
 from django.utils.functional import LazyObject
 
-from jobs.scheduler.scheduled_task import AnyTask
-from jobs.tasks.discovery import task_modules
+from jobs.lib.any_task import AnyTask
+from jobs.lib.task_discovery import task_modules
 
 Decorated = TypeVar("Decorated")
 MENTION = re.compile(rb"\bperiodic\b")

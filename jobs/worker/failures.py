@@ -15,6 +15,7 @@ from django.db import transaction
 
 from jobs.conf import settings
 from jobs.dead_letters.filters import fingerprint
+from jobs.downtime.running_time import read_downtimes_of_subscription
 from jobs.errors import (
     AwayError,
     LeaseLostError,
@@ -28,7 +29,6 @@ from jobs.errors import (
     ThrottledError,
 )
 from jobs.hooks import origin_of
-from jobs.incidents.running_time import read_downtimes_of_subscription
 from jobs.lib import database, sentry, tracing
 from jobs.lib.masking import mask_plain_text
 from jobs.messages import Message, NewMessage, is_task, task_name

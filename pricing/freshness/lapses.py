@@ -16,7 +16,7 @@ from django.db.models import Exists, Max, OuterRef, QuerySet, Subquery
 from django.db.models.functions import Coalesce, Greatest
 from django.utils import timezone
 
-from jobs.incidents.running_time import read_downtimes
+from jobs.downtime.running_time import read_downtimes
 from jobs.scheduler.job import Run
 from pricing import callbacks
 from pricing.following.sources.retries import has_failed_too_long

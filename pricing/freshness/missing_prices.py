@@ -23,9 +23,9 @@ from django.db.models.functions import Coalesce
 from django.urls import reverse
 
 from jobs.admin.base import change_url
+from jobs.downtime.running_time import read_downtimes
 from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck, ReplacedAlarms
 from jobs.incidents.rules import Downtimes
-from jobs.incidents.running_time import read_downtimes
 from jobs.lib.time_format import span
 from jobs.models import Incident
 from pricing import labels

@@ -7,7 +7,7 @@ from unittest.mock import patch
 import pytest
 
 from alerts.models import Alert, Decision, Notification, SeenPrice
-from jobs.queue import maintenance
+from jobs import maintenance
 from jobs.worker.process.worker import drain
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations

@@ -13,10 +13,10 @@ from django.test.utils import CaptureQueriesContext
 from alerts.decide import candidates, loading
 from alerts.events import ALERT_CREATED
 from alerts.models import Alert, Decision, Notification, SeenPrice
+from jobs import maintenance
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
-from jobs.queue import maintenance
 from jobs.worker.process.worker import drain
 from tests.cast import alert, merchant, price, wine
 

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 
 from alerts.saved_search import SavedSearch
 from alerts.services import apply_snooze, apply_to_alerts
+from jobs import maintenance
 from jobs.models import LoggedMessage, ProcessedMessage
-from jobs.queue import maintenance
 from jobs.testing import run_job, run_pending
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation

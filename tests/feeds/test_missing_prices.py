@@ -9,9 +9,8 @@ from django.core.management import call_command
 from django.urls import reverse
 from django.utils import timezone
 
-from jobs.incidents import monitor, notifications
-from jobs.metrics import prometheus
-from jobs.metrics.snapshot import read_metrics
+from jobs.incidents import monitor, notifications, prometheus
+from jobs.incidents.snapshot import read_metrics
 from jobs.models import Incident
 from jobs.testing import run_pending
 from pricing.feeds import arrivals

@@ -14,12 +14,12 @@ import psycopg
 import pytest
 from django.db import connection
 
+from jobs import maintenance
 from jobs.errors import TransientError
 from jobs.incidents import monitor, rules
+from jobs.incidents.snapshot import MetricsSnapshot
 from jobs.metrics import reporter
 from jobs.metrics.calculations import GROWING
-from jobs.metrics.snapshot import MetricsSnapshot
-from jobs.queue import maintenance
 from jobs.testing import run_pending
 from tests.jobs import routes
 from tests.jobs.conftest import queue_db, send

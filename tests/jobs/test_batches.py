@@ -12,9 +12,9 @@ from django.utils import timezone
 
 from jobs.errors import TransientError
 from jobs.event_history import store as journeys
+from jobs.incidents.snapshot import read_subscriptions
 from jobs.lib import database
 from jobs.messages import dumps
-from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.processes import registry
 from jobs.queue import ISOLATED, SHARED, Partition, batches, markers

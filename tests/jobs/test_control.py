@@ -13,12 +13,12 @@ from django.core.management import CommandError, call_command
 from django.db import connection, transaction
 from django.utils import timezone
 
-from jobs import scheduled_jobs
+from jobs import maintenance, scheduled_jobs
 from jobs.errors import PermanentError
 from jobs.messages import Message, NewMessage
 from jobs.models import Delivery, JobRun, PastDelivery, ProcessedMessage, Subscription
 from jobs.outbox import publish
-from jobs.queue import Partition, leases, maintenance
+from jobs.queue import Partition, leases
 from jobs.queue import months as queue_months
 from jobs.subscriptions import load_routes
 from jobs.worker.consumers import Host, Mode

@@ -20,9 +20,9 @@ from django.test import Client
 from jobs.incidents import runbook_pages
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import Condition, Severity, condition
+from jobs.incidents.snapshot import MetricsSnapshot
 from jobs.lib import database
 from jobs.metrics import postgres
-from jobs.metrics.snapshot import MetricsSnapshot
 from jobs.models import AuditEntry, Incident, Process
 from jobs.processes import registry
 from tests.cast import with_app

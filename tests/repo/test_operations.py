@@ -12,13 +12,12 @@ import yaml
 from django.core.management import get_commands, load_command_class
 
 from jobs import default_settings
-from jobs.incidents import monitor, runbook_pages
+from jobs.incidents import monitor, prometheus, runbook_pages
 from jobs.incidents.runbooks import all_alarms, runbook_path, runbook_text
+from jobs.incidents.snapshot import DEAD_LETTER_AGES, JobHeartbeat, MetricsSnapshot
 from jobs.management.commands.prometheus_rules import render
-from jobs.metrics import prometheus
 from jobs.metrics.calculations import ArrivalHistory
 from jobs.metrics.postgres import ReplicaLag, Server, TableStatistics, VacuumBlocker
-from jobs.metrics.snapshot import DEAD_LETTER_AGES, JobHeartbeat, MetricsSnapshot
 from jobs.models import Breaker, Incident, Process
 from tests.jobs.metrics.test_calculations import MINUTE, NOW, of, partition
 

@@ -13,7 +13,7 @@ from packaging.utils import canonicalize_name
 from jobs.dead_letters.services import ACTIONS
 from jobs.incidents import alarms
 from jobs.incidents.runbooks import all_alarms, runbook_text
-from jobs.scheduler.rules import SlotOutcome
+from jobs.slots import SlotOutcome
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCE = ["winecellar", "alerts", "pricing", "security", "jobs"]

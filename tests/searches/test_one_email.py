@@ -16,7 +16,7 @@ from alerts.deliver.channels import services as channels
 from alerts.deliver.digest.generate import create_summaries
 from alerts.models import Alert, EmailPreference, Notification
 from alerts.report import waiting
-from jobs.queue import maintenance
+from jobs import maintenance
 from jobs.testing import run_pending
 from pricing.catalogues import importer, leases
 from pricing.catalogues.prefetcher import Prefetcher

@@ -32,7 +32,7 @@ INSTALLED_APPS, MIDDLEWARE, TEMPLATES, ROOT_URLCONF = ["jobs"], [], [], "shop.ba
 """
 BARE_URLS = """
 from django.urls import path
-from jobs.metrics.views import metrics
+from jobs.views import metrics
 urlpatterns = [path("metrics", metrics)]
 """
 PEOPLE = """

@@ -15,7 +15,7 @@ from django.conf import settings
 from django.db.models import F, Q
 from django.utils import timezone
 
-from jobs.incidents.running_time import read_downtimes
+from jobs.downtime.running_time import read_downtimes
 from jobs.outbox import publish
 from jobs.scheduler.chunks import delete_first
 from jobs.scheduler.job import Run

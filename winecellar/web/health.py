@@ -14,9 +14,9 @@ from django.core import signing
 from django.db import Error
 from django.http import HttpRequest, HttpResponse, JsonResponse
 
+from jobs import views
 from jobs.lib import database
 from jobs.lib.database import execute, outage
-from jobs.metrics import views
 from winecellar.deployment.disk.space import database_disk_is_full
 from winecellar.deployment.pending_migrations import compare_migrations
 

@@ -36,9 +36,9 @@ from alerts.deliver.price_check import PRICE_FIELDS, check_prices
 from alerts.eligibility import is_still_wanted, with_owner
 from alerts.events import delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
+from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
+from jobs.downtime.running_time import read_downtimes
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
-from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
-from jobs.incidents.running_time import read_downtimes
 from jobs.lib import tracing
 from jobs.lib.http.client import NoAnswerError
 from jobs.lib.unique_names import unique_name

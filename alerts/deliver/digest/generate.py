@@ -31,7 +31,7 @@ from jobs.messages import NewMessage
 from jobs.models import JobRun
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
-from jobs.scheduler.rules import SlotOutcome
+from jobs.slots import SlotOutcome
 from pricing.times import WEEK
 
 SUMMARY_HOUR, MONDAY = 8, 0

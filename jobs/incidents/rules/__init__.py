@@ -6,10 +6,10 @@ each partition is checked by itself, so that idle ones cannot hide a late one. N
 says nothing without a rate.
 """
 
+from jobs.downtime.periods import Downtimes
 from jobs.incidents.rules.causes import find_cause, group_conditions
 from jobs.incidents.rules.database import check_database, describe_outage
 from jobs.incidents.rules.dead_letters import WaitingDeadLetters, check_dead_letters
-from jobs.incidents.rules.downtimes import Downtimes
 from jobs.incidents.rules.lifecycle import IncidentStep, next_step
 from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes, describe_downtime
 from jobs.incidents.rules.providers import RejectedMessages, check_breakers

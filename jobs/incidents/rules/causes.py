@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeVar
 
-from jobs.incidents.alarms import DATABASE_ALARMS, DATABASE_UNAVAILABLE, SITE_WAS_OFF, Alarm, Condition, Severity
+from jobs.downtime import DATABASE_UNAVAILABLE, SITE_WAS_OFF
+from jobs.incidents.alarms import DATABASE_ALARMS, Alarm, Condition, Severity
 
 if TYPE_CHECKING:
     from jobs.models import Incident

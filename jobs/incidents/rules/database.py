@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import DATABASE, DATABASE_UNAVAILABLE, FULL_DISK_TITLE, Condition, condition
+from jobs.downtime import DATABASE_UNAVAILABLE
+from jobs.incidents.alarms import DATABASE, FULL_DISK_TITLE, Condition, condition
 from jobs.lib.time_format import span
 
 if TYPE_CHECKING:

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
 
+from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.incidents.alarms import Condition, condition
-from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
 
 if TYPE_CHECKING:

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import SCHEDULER, SITE_WAS_OFF, WORKER, Condition, Severity, condition
+from jobs.downtime import SITE_WAS_OFF
+from jobs.incidents.alarms import SCHEDULER, WORKER, Condition, Severity, condition
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span_in_words, utc
 from jobs.metrics.calculations import SubscriptionMetrics

@@ -8,8 +8,8 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.incidents.alarms import WORKER, Condition, condition
-from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
 from jobs.metrics.calculations import GROWING, ArrivalHistory, PartitionMetrics, SubscriptionMetrics
 

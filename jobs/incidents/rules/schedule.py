@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.incidents.alarms import SCHEDULER, Condition, condition
-from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
-from jobs.scheduler.rules import SlotOrigin, SlotOutcome
+from jobs.slots import SlotOrigin, SlotOutcome
 
 if TYPE_CHECKING:
     from django.conf import LazySettings

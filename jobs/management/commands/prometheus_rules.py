@@ -12,7 +12,7 @@ from typing import Any
 from django.core.management.base import BaseCommand
 
 from jobs.conf import settings
-from jobs.incidents.alarms import DATABASE_UNAVAILABLE
+from jobs.downtime import DATABASE_UNAVAILABLE
 from jobs.incidents.runbooks import all_alarms
 
 HEADER = """\

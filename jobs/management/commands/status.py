@@ -13,11 +13,11 @@ from jobs.incidents import monitor
 from jobs.incidents.alarms import Condition
 from jobs.incidents.rules import group_conditions
 from jobs.incidents.runbooks import all_alarms
+from jobs.incidents.snapshot import MetricsSnapshot, read_metrics
 from jobs.labels import HealthLevel
 from jobs.lib import database
 from jobs.lib.time_format import span
 from jobs.metrics.calculations import GROWING, PartitionMetrics, SubscriptionMetrics
-from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from jobs.processes.command import QueueCommand
 
 CLEAR = "\x1b[2J\x1b[H"

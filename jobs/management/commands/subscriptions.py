@@ -5,15 +5,16 @@ from typing import Any
 from django.core.management.base import CommandError
 from django.utils import timezone
 
+from jobs import maintenance
 from jobs.conf import settings
 from jobs.dead_letters.filters import parse_time
+from jobs.incidents.snapshot import read_subscriptions
 from jobs.lib import database
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
-from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import Breaker, Subscription
 from jobs.processes.command import QueueCommand
-from jobs.queue import maintenance, message_log
+from jobs.queue import message_log
 from jobs.worker.external import circuit_breaker
 
 LIMITS = ("batch", "concurrency", "rate_per_second")

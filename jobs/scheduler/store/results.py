@@ -8,8 +8,8 @@ from typing import Any
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.queue.settle import storable
-from jobs.scheduler.rules import SlotOutcome
 from jobs.scheduler.store.claims import ClaimedRun
+from jobs.slots import SlotOutcome
 
 # Frees the lock and saves the result in one statement.
 END_RUN = """

@@ -8,9 +8,9 @@ from importlib import import_module
 
 import structlog
 
+from jobs.lib.task_discovery import task_modules
 from jobs.messages import is_task
 from jobs.subscriptions import load_routes
-from jobs.tasks.discovery import task_modules
 
 log = structlog.get_logger(__name__)
 

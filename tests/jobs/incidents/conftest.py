@@ -12,8 +12,8 @@ from django.db import connection
 
 from jobs.incidents import monitor
 from jobs.incidents.monitor import Monitor
+from jobs.incidents.snapshot import MetricsSnapshot
 from jobs.lib import database
-from jobs.metrics.snapshot import MetricsSnapshot
 from jobs.models import Incident, IncidentNotification
 from tests.jobs.conftest import queue_db, send
 from tests.jobs.metrics.conftest import counting

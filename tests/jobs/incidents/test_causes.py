@@ -105,7 +105,7 @@ def test_a_provider_that_just_became_unavailable_already_holds_its_symptoms_back
     site: WatchedSite, send: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """What waits is late after four minutes, the provider's own alarm opens after five."""
-    monkeypatch.setattr("jobs.metrics.snapshot._provider", lambda name: "mail" if name == "strict" else "")
+    monkeypatch.setattr("jobs.incidents.snapshot._provider", lambda name: "mail" if name == "strict" else "")
     send("a")
     drain(["second"])
     outage = {"opened_at": site.now, "probe_at": site.now, "reason": "503 Service Unavailable"}

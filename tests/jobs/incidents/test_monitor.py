@@ -18,7 +18,7 @@ from jobs.lib import database
 from jobs.models import Incident, JobRun, Process
 from jobs.processes import registry
 from jobs.scheduler import store
-from jobs.scheduler.rules import SlotOutcome
+from jobs.slots import SlotOutcome
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, Held, T, known_since, only, schedule, scheduler
 from tests.jobs.scheduler.under_test import acts
 

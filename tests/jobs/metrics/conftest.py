@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from jobs.incidents.snapshot import MetricsSnapshot, read_metrics
 from jobs.lib import database
 from jobs.metrics import queue_sampler
 from jobs.metrics.counters import worker_counters
-from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from tests.jobs.conftest import queue_db, send
 
 __all__ = ["queue_db", "send"]

@@ -10,16 +10,16 @@ import psycopg
 import pytest
 from django.db import DatabaseError, OperationalError, connection
 
+from jobs import maintenance
 from jobs.conf import settings as queue_settings
 from jobs.errors import AwayError, PermanentError, TransientError
 from jobs.incidents.rules.queue import check_queue
+from jobs.incidents.snapshot import MetricsSnapshot, read_metrics
 from jobs.labels import subscription_state
 from jobs.lib import database
 from jobs.metrics import queue_sampler, reporter
 from jobs.metrics.counters import worker_counters
-from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from jobs.models import Delivery, Minute, Occurrence, Process, Sampler, Subscription
-from jobs.queue import maintenance
 from jobs.worker.process.worker import Worker, drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, rows

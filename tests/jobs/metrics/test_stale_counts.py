@@ -17,12 +17,12 @@ from django.template.loader import render_to_string
 
 from jobs import default_settings
 from jobs.admin import operations
-from jobs.incidents import monitor
+from jobs.incidents import monitor, prometheus
 from jobs.incidents.monitor import Monitor
+from jobs.incidents.snapshot import MetricsSnapshot, read_metrics
 from jobs.lib import database
-from jobs.metrics import prometheus, queue_sampler, reporter
+from jobs.metrics import queue_sampler, reporter
 from jobs.metrics.counters import worker_counters
-from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from jobs.models import Incident, Minute, PartitionCount, Process, Sampler
 from jobs.queue import Partition
 from tests.jobs.incidents.test_monitor import add_dead_letter

@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 
 from jobs.scheduler import rules
-from jobs.scheduler.rules import CatchUp, Overlap, SlotOrigin, SlotOutcome
+from jobs.scheduler.rules import CatchUp, Overlap
+from jobs.slots import SlotOrigin, SlotOutcome
 
 MINUTE = timedelta(minutes=1)
 T = datetime(2026, 3, 14, 2, 0, tzinfo=UTC)

@@ -16,8 +16,8 @@ from jobs.models import JobLock, JobRun
 from jobs.scheduler import control, store
 from jobs.scheduler.job import Run
 from jobs.scheduler.lock_renewal import LockRenewal
-from jobs.scheduler.rules import SlotOutcome
 from jobs.scheduler.runner import RunResult, execute_run, recover_expired_runs
+from jobs.slots import SlotOutcome
 from tests.jobs.scheduler.conftest import (
     DAY,
     HOUR,

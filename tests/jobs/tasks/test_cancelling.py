@@ -9,9 +9,10 @@ from django.core.management import call_command
 from django.db import IntegrityError, transaction
 from django.utils import timezone
 
+from jobs import maintenance
 from jobs.errors import TaskCancelledError
 from jobs.models import DeadLetter, Delivery, Redrive, TaskRecord
-from jobs.queue import leases, maintenance
+from jobs.queue import leases
 from jobs.tasks import CancelOutcome, cancel, store
 from jobs.testing import run_pending
 from jobs.worker.process.worker import drain

@@ -11,11 +11,11 @@ from structlog.testing import capture_logs
 
 from jobs.dead_letters.filters import fingerprint
 from jobs.dead_letters.store import counting
+from jobs.incidents.prometheus import render_metrics
+from jobs.incidents.snapshot import read_metrics
 from jobs.lib import database
 from jobs.metrics.counters import worker_counters
-from jobs.metrics.prometheus import render_metrics
 from jobs.metrics.reporter import report_counts
-from jobs.metrics.snapshot import read_metrics
 from jobs.models import DeadLetter, TaskRecord
 from jobs.tasks import cancel
 from tests.jobs.dead_letters.conftest import make_dead_letter

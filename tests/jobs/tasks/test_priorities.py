@@ -8,8 +8,9 @@ import pytest
 from django.db import connection, transaction
 from django.utils import timezone
 
+from jobs import maintenance
 from jobs.models import Delivery
-from jobs.queue import Partition, batches, leases, maintenance, markers, priorities
+from jobs.queue import Partition, batches, leases, markers, priorities
 from jobs.queue.declared import subscription_ids
 from jobs.queue.scans import Scan
 from jobs.worker.process.worker import drain

@@ -12,8 +12,8 @@ from prometheus_client.registry import Collector
 
 from jobs.conf import settings
 from jobs.incidents.runbooks import released_name
+from jobs.incidents.snapshot import DEAD_LETTER_AGES, MetricsSnapshot
 from jobs.metrics.calculations import GROWING, PartitionMetrics
-from jobs.metrics.snapshot import DEAD_LETTER_AGES, MetricsSnapshot
 from jobs.models import Incident
 
 QUANTILES = (0.5, 0.99)

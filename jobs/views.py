@@ -8,9 +8,9 @@ from django.http import HttpRequest, HttpResponse
 from prometheus_client import CONTENT_TYPE_LATEST
 
 from jobs.conf import settings
+from jobs.incidents import prometheus
+from jobs.incidents.snapshot import read_metrics
 from jobs.lib import database
-from jobs.metrics import prometheus
-from jobs.metrics.snapshot import read_metrics
 
 
 @login_not_required

@@ -10,8 +10,8 @@ from datetime import timedelta
 from django.db.models import Q
 
 from jobs.conf import settings
-from jobs.incidents.alarms import OUTAGE_ALARMS
-from jobs.incidents.rules.downtimes import Downtimes, Period
+from jobs.downtime import OUTAGE_ALARMS
+from jobs.downtime.periods import Downtimes, Period
 from jobs.lib.database import fetch_tuples, fetch_value
 from jobs.models import Incident
 
