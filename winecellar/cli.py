@@ -32,7 +32,7 @@ examples:
 """
 HELP_COMMANDS = {"help", "--help", "-h", "version", "--version"}
 # These read code only, and must work where there is neither a database nor a secret, such as in an image build.
-CODE_COMMANDS = {*HELP_COMMANDS, "makemessages", "collectstatic"}
+CODE_COMMANDS = {*HELP_COMMANDS, "makemessages", "collectstatic", "test"}
 STARTS_POSTGRES = "serve"  # by itself, since it also stops the server
 
 
@@ -69,6 +69,7 @@ def manage(program: str, command: Sequence[str]) -> int:
     from django.core.exceptions import ImproperlyConfigured
     from django.core.management import execute_from_command_line
     from django.db import Error
+    from django.utils.autoreload import DJANGO_AUTORELOAD_ENV
 
     _apply_settings_options(command)
     name = command[0] if command else "help"
@@ -76,8 +77,10 @@ def manage(program: str, command: Sequence[str]) -> int:
         os.environ["SECRET_KEY"] = secrets.token_urlsafe(50)
     if name == "collectstatic":  # development serves static files from the code
         os.environ.setdefault("WINECELLAR_ENV", "production")
+    # There Django loads the code itself, and after a mistake in it waits for the next change instead of exiting.
+    is_reloading = name == "runserver" and DJANGO_AUTORELOAD_ENV in os.environ
     try:
-        if name not in HELP_COMMANDS:
+        if name not in HELP_COMMANDS and not is_reloading:
             with loading_code():
                 django.setup()
         if name not in {*CODE_COMMANDS, STARTS_POSTGRES}:

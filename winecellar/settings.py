@@ -477,7 +477,6 @@ INSTALLED_APPS = [
     "django.contrib.sessions",
     "django.contrib.messages",
     "django.contrib.postgres",
-    "django.contrib.staticfiles",
     "django.contrib.humanize",
     "winecellar.accounts",  # before allauth, whose templates it replaces
     "allauth.account",
@@ -490,6 +489,7 @@ INSTALLED_APPS = [
     "winecellar.purchases",
     "winecellar.operators",
     "winecellar.deployment",
+    "django.contrib.staticfiles",  # after winecellar.deployment, which replaces its `runserver`
     "winecellar.demo",
 ]
 
@@ -519,6 +519,7 @@ MIDDLEWARE = [
 
 ROOT_URLCONF = "winecellar.urls"
 WSGI_APPLICATION = "winecellar.wsgi.application"
+TEST_RUNNER = "winecellar.config.refusing_runner.RefusingRunner"
 # A POST without its slash would lose its body in a redirect; here it is a plain 404.
 APPEND_SLASH = False
 

@@ -44,7 +44,7 @@ SIGN_UP_CLOSED = "This site isn’t accepting new accounts."
 ADMIN_NEEDS_A_SECOND_FACTOR = "Set up two-step sign-in to open the pages for operators."
 ADMIN_NEEDS_A_SECOND_FACTOR_OR_LINK = (
     "Set up two-step sign-in to open the pages for operators. On the site’s own computer, you can instead open the link"
-    " that “winecellar serve” printed."
+    " that “serve” or “runserver” printed in the terminal when it started."
 )
 NO_MORE_EMAILS = "We can’t send more emails to this address right now. Sign in, or use another address."
 ADMIN_CANNOT_BE_ERASED = "You’re an administrator. Ask another administrator to remove your access first."

@@ -1,7 +1,7 @@
 """Recognises the browsers of this computer, in which operators of a local site need no second factor.
 
 A request cannot show that: a proxy on this computer may pass on a stranger's request exactly as a browser here would
-send it. So a browser proves it by opening a link that `serve` prints, and gets a cookie.
+send it. So a browser proves it by opening a link that `serve` or `runserver` prints, and gets a cookie.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 from winecellar.config.published_key import is_local
 
 DEFAULT_PORT = "8000"  # gunicorn's, for an address without one
-EVERYWHERE = {"", "0.0.0.0", "[::]"}  # noqa: S104
+EVERYWHERE = {"", "0", "0.0.0.0", "[::]"}  # noqa: S104
 THIS_COMPUTER = ("localhost", "127.0.0.1", "[::1]")
 # 100.64.0.0/10 and .ts.net are what Tailscale uses.
 PRIVATE_NETWORKS = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "fc00::/7")

@@ -12,6 +12,8 @@ OPEN_BROWSER_LINK = """To use Shops, Mailbox and Admin without two-step sign-in,
     {link}
 """
 EMAILS_STAY_HERE = "EMAIL_URL is not set, so emails are not sent. Read them at {url}."
+ONLY_PAGES_RUN = "Alerts, emails and search need “manage.py run_worker” too, in another terminal."
+LINKS_LEAD_ELSEWHERE = "Links in emails lead to {site_url}. To change that, set SITE_URL={url} for all commands."
 
 CODE_HELP = "The part after “#” in the link that “winecellar serve” printed."
 ENTER_CODE = "Enter the setup code."
@@ -24,3 +26,4 @@ TEST_STORED = "The test email was not sent, because this site has no email provi
 TEST_NOT_DELIVERED = "The test email was not sent, because EMAIL_URL is one for development, such as consolemail://."
 TEST_WRONG_TLS = "The test email could not be sent. {problem} {remedy}"
 TEST_FAILED = "The test email could not be sent. {reason} Check EMAIL_URL and MAIL_FROM, then restart the site."
+TEST_COMMAND_FAILED = "The test email could not be sent: {reason}. Check EMAIL_URL and MAIL_FROM."

@@ -56,7 +56,7 @@ def _leave_account_step(request: HttpRequest) -> HttpResponse:
 @never_cache
 @require_http_methods(["GET", "HEAD"])
 def recognise_browser(request: HttpRequest) -> HttpResponse:
-    """Opens the link that `serve` prints on a local site. It signs nobody in."""
+    """Opens the link that `serve` and `runserver` print on a local site. It signs nobody in."""
     if not (local_browsers.may_be_local(request) and local_browsers.is_link_key(request.GET.get("key", ""))):
         messages.error(request, labels.WRONG_CODE)
         return redirect("home")
