@@ -41,6 +41,14 @@ MODULES_WITH_JITTER = (
 )
 
 
+def pytest_sessionstart() -> None:
+    """Stops before the first test, and before xdist starts its processes, if the tests cannot use their server."""
+    from tests import databases
+
+    if problem := databases.find_server_problem():
+        raise pytest.UsageError(problem)
+
+
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
     """Leaves binary data out of a test's name. An archive contains the time, and all processes need the same names."""
     return argname if isinstance(val, bytes) and b"\0" in val else None

@@ -56,6 +56,9 @@ def main(arguments: list[str]) -> int:
     try:
         if "--checks-only" in arguments:
             failed = _failed_checks()
+        elif problem := _find_server_problem():
+            print(problem, file=sys.stderr)
+            return 1
         elif suite == "soak" or only:
             failed = _failed_tests([*map(_path, only), *arguments])
         else:
@@ -72,6 +75,13 @@ def main(arguments: list[str]) -> int:
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
     return 1 if failed else 0
+
+
+def _find_server_problem() -> str | None:
+    """Asks what pytest would ask, before the checks bury the answer in their output."""
+    from tests import databases  # only after tests.environment
+
+    return databases.find_server_problem()
 
 
 def _path(area: str) -> str:
