@@ -58,6 +58,8 @@ EXEMPT = {
     "command list_signing_secrets": "only reads",
     "command connect_telegram": "writes nothing here, and tells Telegram the same each time",
     "command serve": "runs other commands",
+    "command runserver": "writes what its pages write",
+    "command sendtestemail": "Django's; stores at most its email, for the mailbox page",
     "command backup": "only reads",
     "command restore": "replaces the whole database in one transaction (tests/deployment/test_restore.py)",
     "command check_orders": "one transaction; run again it holds the same orders (tests/purchases/test_restores.py)",

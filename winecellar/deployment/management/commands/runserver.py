@@ -10,6 +10,8 @@ from winecellar.operators.greeting import greet_developer
 class Command(runserver.Command):
     """Adds the link that lets a developer into the admin, and says what else has to run."""
 
+    addr: str  # set by `handle`
+
     def handle(self, *args: Any, **options: Any) -> None:
         connection.ensure_connection()  # in the server's thread, a failure would print a traceback and hang
         connection.close()
