@@ -13,7 +13,7 @@ from pathlib import Path
 from urllib.request import urlopen
 
 import pytest
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 from django.db import connection
 from django.test import Client
 
@@ -21,29 +21,39 @@ from tests import databases, loaded
 from tests.deployment.conftest import CLOSED_PORT
 from tests.run import PRODUCTION
 from winecellar.accounts.models import UnsentEmail, User
-from winecellar.cli import manage
-from winecellar.config.refusing_runner import USE_MAKE_TEST
+from winecellar.config.refusing_runner import USE_MAKE_TEST, RefusingRunner
 from winecellar.embedded_postgres import ROOT
 
 LINK = r"http\S+/setup/browser\S+"
 NO_DATABASE = f"postgres://nobody@127.0.0.1:{CLOSED_PORT}/nothing"
 
 
-@pytest.mark.parametrize("arguments", ["", "tests.alerts", "tests/alerts --parallel 2 --keepdb -k price"])
-def test_the_test_command_fails_and_names_ours(capsys, arguments):
-    with pytest.raises(SystemExit) as ended:
-        manage("manage.py", ["test", *arguments.split()])
-    assert ended.value.code == 1
-    assert capsys.readouterr() == ("", f"CommandError: {USE_MAKE_TEST}\n")
+@pytest.mark.parametrize("labels", [[], ["."], ["tests.alerts"], ["./tests/alerts"], ["security"]])
+def test_the_test_runner_names_our_command_if_it_would_run_none_of_our_tests(labels):
+    with pytest.raises(CommandError, match="make test"):
+        RefusingRunner(verbosity=0).build_suite(labels)
+
+
+def run_test_command(folder: Path, *labels: str) -> subprocess.CompletedProcess[str]:
+    environment = {**os.environ, "PYTHONPATH": str(ROOT), "WINECELLAR_DIR": str(folder), "DATABASE_URL": ""}
+    command = [sys.executable, "-m", "winecellar.cli", "manage", "test", *labels]
+    return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 
 @pytest.mark.slow
 def test_the_test_command_needs_no_tests_folder_and_starts_no_postgres(tmp_path):
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "WINECELLAR_DIR": str(tmp_path), "DATABASE_URL": ""}
-    command = [sys.executable, "-m", "winecellar.cli", "manage", "test"]
-    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    done = run_test_command(tmp_path)
     assert (done.returncode, done.stderr) == (1, f"CommandError: {USE_MAKE_TEST}\n")
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.slow
+def test_the_test_command_still_runs_the_tests_of_a_sites_own_app(tmp_path):
+    own = "import unittest\nclass Own(unittest.TestCase):\n    def test_it(self): self.fail('own')\n"
+    (tmp_path / "own_tests.py").write_text(own)
+    done = run_test_command(tmp_path, "own_tests")
+    assert done.returncode == 1
+    assert "AssertionError: own" in done.stderr
 
 
 @pytest.fixture

@@ -1,6 +1,9 @@
-"""Makes `manage.py test` name the command that runs the tests. Django's runner would find none of them, and pass."""
+"""Makes `manage.py test` name the command that runs our tests. Django's runner would find none of them, and pass."""
 
-from typing import Any, NoReturn
+from collections.abc import Sequence
+from pathlib import PurePath
+from typing import Any
+from unittest import TestSuite
 
 from django.core.management.base import CommandError
 from django.test.runner import DiscoverRunner
@@ -12,7 +15,16 @@ USE_MAKE_TEST = (
 
 
 class RefusingRunner(DiscoverRunner):
-    """Accepts the labels and options of Django's runner, so that each of them gets the same answer."""
+    """Runs only the Django tests of a site's own apps, which it has to be given by their labels."""
 
-    def run_tests(self, *args: Any, **options: Any) -> NoReturn:
+    def build_suite(self, test_labels: Sequence[str] | None = None, **options: Any) -> TestSuite:
+        if test_labels and not any(map(_includes_our_tests, test_labels)):
+            suite = super().build_suite(test_labels, **options)
+            if suite.countTestCases():
+                return suite
         raise CommandError(USE_MAKE_TEST)
+
+
+def _includes_our_tests(label: str) -> bool:
+    first_part, *_ = PurePath(label).parts or ["."]
+    return first_part.partition(".")[0] in ("tests", "")
