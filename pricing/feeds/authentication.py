@@ -137,12 +137,17 @@ def _authenticate_signature(request: HttpRequest, merchant_id: str, length: int,
     except webhook_signatures.TimestampError:
         minutes = settings.FEED_SIGNATURE_TOLERANCE.total_seconds() / 60
         message = f"webhook-timestamp must be the current Unix time in seconds, at most {minutes:g} minutes off."
+        if not signed.timestamp:
+            message = "The header webhook-timestamp is missing."
         raise FeedError(401, "stale_or_invalid_timestamp", message, headers=CHALLENGE) from None
     except webhook_signatures.SignatureError:
         log.info("feed.invalid_signature", merchant_id=merchant_id)
         message = "The signature does not match. Sign “id.timestamp.body” with the exact bytes of the body."
+        if not signed.id:
+            message = "The header webhook-id is missing."
         raise FeedError(401, "invalid_credentials", message, headers=CHALLENGE) from None
     _check_rate(merchant, *run(COUNT_REQUEST, [merchant.pk]).fetchone())
+    fields.check_present(signed.id or None, "webhook-id", "invalid_event_id")
     return merchant, fields.check_delivery_id(signed.id, "webhook-id")
 
 

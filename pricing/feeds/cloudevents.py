@@ -22,7 +22,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from pricing.feeds.errors import FeedError
-from pricing.feeds.fields import check_count, check_delivery_id, read_timestamp
+from pricing.feeds.fields import check_count, check_delivery_id, check_present, read_timestamp
 from pricing.feeds.observations import JSON, ObservationBatch, adapt
 from pricing.feeds.strict_json import parse_json
 from pricing.price_rules import PriceObservation
@@ -94,7 +94,8 @@ def _decode_header(name: str, value: str) -> str:
 
 
 def _event_data(event: dict[str, Any], at: str) -> Any:
-    if ("data" in event) == ("data_base64" in event):
+    check_present(event.get("data", event.get("data_base64")), f"{at}data", "invalid_cloudevent")
+    if "data" in event and "data_base64" in event:
         raise _invalid_event("Send the observation either as `data` or as `data_base64`.", f"{at}data")
     if "data" in event:
         return event["data"]
@@ -113,9 +114,11 @@ def _combine_event(
     event: Mapping[str, Any], data: Any, merchant_id: str, now: datetime, *, at: str, data_at: str
 ) -> ObservationBatch:
     """Reads the observations in an event's data. `at` and `data_at` are the paths to its attributes and its data."""
-    if event.get("specversion") != "1.0":
+    check_present(event.get("specversion"), f"{at}specversion", "invalid_cloudevent")
+    if event["specversion"] != "1.0":
         raise _invalid_event("`specversion` must be 1.0.", f"{at}specversion")
-    id_ = check_delivery_id(event.get("id"), f"{at}id")
+    check_present(event.get("id"), f"{at}id", "invalid_event_id")
+    id_ = check_delivery_id(event["id"], f"{at}id")
     source = _event_text(event.get("source"), f"{at}source")
     _event_text(event.get("type"), f"{at}type")
     data = _with_time(data, event.get("time"), f"{at}time")
@@ -162,6 +165,7 @@ def _serialize(observation: PriceObservation) -> list[str | float]:
 
 
 def _event_text(value: Any, field: str) -> str:
+    check_present(value, field, "invalid_cloudevent")
     if not isinstance(value, str) or not 1 <= len(value) <= LONGEST_TEXT or not value.isprintable():
         raise _invalid_event(f"Use 1 to {LONGEST_TEXT} printable characters.", field)
     return value

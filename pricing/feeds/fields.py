@@ -60,6 +60,13 @@ def check_count(observations: int, field: str | None) -> None:
         raise FeedError(413, "batch_too_large", message, field=field)
 
 
+def check_present(value: Any, field: str, code: str) -> None:
+    """Raises FeedError with this code if a required field is absent or null. `field` is its path."""
+    if value is None:
+        name = re.split(r"[. ]", field)[-1]
+        raise FeedError(422, code, f"`{name}` is missing.", field=field)
+
+
 def check_delivery_id(value: Any, field: str) -> str:
     """Returns a sender's id for a request: 1 to 200 printable characters."""
     if not isinstance(value, str) or not 1 <= len(value) <= LONGEST_DELIVERY_ID or not value.isprintable():
@@ -136,6 +143,7 @@ def _tax(value: Any, field: str) -> str:
 
 
 def _wine_id(value: Any, field: str) -> str:
+    check_present(value, field, "invalid_wine_id")
     if not isinstance(value, str) or not _WINE_ID.fullmatch(value):
         message = "A wine ID starts with wn_, followed by up to 37 letters, digits or underscores."
         raise FeedError(422, "invalid_wine_id", message, field=field)
@@ -144,6 +152,7 @@ def _wine_id(value: Any, field: str) -> str:
 
 def read_price(value: Any, field: str, currency: Any = PRICE_CURRENCY) -> Decimal:
     """Reads a price above 0 in any currency, without rounding. Raises FeedError."""
+    check_present(value, field, "invalid_price")
     text = value.text if isinstance(value, Number) else value
     largest = LARGEST_NATIVE_PRICE if _is_foreign(currency) else LARGEST_PRICE
     if not isinstance(text, str) or not _PRICE.fullmatch(text) or Decimal(text) > largest:
@@ -163,6 +172,7 @@ def _is_foreign(currency: Any) -> bool:
 
 
 def _currency(value: Any, field: str) -> str:
+    check_present(value, field, "invalid_currency")
     if not isinstance(value, str) or value not in CURRENCIES:
         message = "Use a currency code of three capital letters, such as USD."
         raise FeedError(422, "invalid_currency", message, field=field)
@@ -183,6 +193,7 @@ def read_time(value: Any, field: str, now: datetime) -> datetime:
 
 
 def read_timestamp(value: Any, field: str) -> datetime:
+    check_present(value, field, "invalid_time")
     try:
         return parse_time(value if isinstance(value, str) else "")
     except ValueError:

@@ -113,6 +113,7 @@ def price(value: Any, field: str, currency: str) -> Decimal | None:
 
 def numeric_id(value: Any, field: str) -> str:
     """Reads the ID of a product or variant."""
+    fields.check_present(value, field, "invalid_product")
     digits = value.text if isinstance(value, Number) else ""
     if not (digits.isascii() and digits.isdigit() and len(digits) <= LONGEST_NUMBER):
         raise FeedError(422, "invalid_product", "The ID must be a whole number.", field=field)

@@ -63,6 +63,7 @@ def _accept_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answ
     try:
         adapter.check_topic(headers)
         check_media_type(request, headers, allowed=(observations.JSON,))
+        fields.check_present(headers.get(adapter.DELIVERY), adapter.DELIVERY, "invalid_event_id")
         shop_request.attributes["merchant_delivery_id"] = fields.check_delivery_id(delivery_id, adapter.DELIVERY)
         update = shops_intake.read(shop_request)
     except UnknownTopicError:

@@ -95,6 +95,7 @@ def _read_variants(
         for option in webhook_fields.objects(product.get("options"))
     ]
     variants = product.get("variants")
+    fields.check_present(variants, "variants", "invalid_product")
     if not isinstance(variants, list) or not all(isinstance(variant, dict) for variant in variants):
         raise FeedError(422, "invalid_product", "`variants` must be a list.", field="variants")
     for index, variant in enumerate(variants):

@@ -120,6 +120,7 @@ def _read_texts(product: dict[str, Any]) -> ProductTexts:
 
 def _read_time(value: Any, now: datetime) -> datetime:
     """Reads a time in GMT, which WooCommerce sends without an offset."""
+    fields.check_present(value, "date_modified_gmt", "invalid_time")
     if not isinstance(value, str):
         value = ""
     return fields.read_time(f"{value}Z", "date_modified_gmt", now)
