@@ -1,15 +1,14 @@
-"""Shows the operations page: open incidents, workers, the subscriptions with their partitions, schedule and database.
+"""Shows the operations page: first what needs attention, then subscriptions, workers, schedule and database.
 
-A script reloads the changing part of the page every few seconds; without scripts the whole page reloads. Its metrics
-are those of the last count, so that the part is the same, byte for byte, until the next one.
+A script reloads the changing part of the page every few seconds. Its metrics are those of the last count, so that the
+part is the same, byte for byte, until the next one.
 """
 
 from __future__ import annotations
 
 import hashlib
-from collections import defaultdict
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any
 
 from django.contrib import admin
@@ -20,24 +19,25 @@ from django.template.loader import render_to_string
 from django.urls import path
 from django.utils.decorators import method_decorator
 
-from jobs import labels
 from jobs.admin.base import QueueAdmin
-from jobs.admin.charts import QueueChart, draw_queue_chart
+from jobs.admin.subscription_rows import list_rows
 from jobs.conf import settings
+from jobs.dead_letters.store import counting
 from jobs.incidents import runbook_pages
 from jobs.incidents.alarms import BREAKER_ALARMS, Condition
-from jobs.incidents.rules import WORKER_SILENT_AFTER, check_breakers
+from jobs.incidents.job_facts import read_job_facts
+from jobs.incidents.rules import WORKER_SILENT_AFTER, check_breakers, check_job
 from jobs.incidents.runbooks import next_page, runbook_url
 from jobs.incidents.selectors import CurrentState, current_state, last_checked_at, list_symptoms, name_symptom
-from jobs.lib import database, plurals
+from jobs.lib import database
 from jobs.lib.time_format import span
 from jobs.metrics import views
-from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics, time_since
-from jobs.metrics.history import read_history
+from jobs.metrics.calculations import time_since
 from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_metrics
 from jobs.models import Incident, Process, Subscription
+from jobs.scheduler.job import load_schedule
 
-THRESHOLDS = {"warn_share": settings.ALARM_WARN_SHARE, "page_share": settings.ALARM_PAGE_SHARE}
+JOB_PROBLEMS = {"job-overdue": "late", "job-stuck": "stuck", "job-failed": "failed"}  # by alarm
 
 
 @admin.register(Subscription)
@@ -102,26 +102,12 @@ class SubscriptionAdmin(QueueAdmin):
 
 
 @dataclass(frozen=True)
-class PartitionCell:
-    """A partition in the row of its subscription. `size` grows from 1 to 3 with the waiting time."""
+class JobItem:
+    """A scheduled job. `problem` is a word such as “failed”, or empty if the job is healthy."""
 
-    partition: PartitionMetrics
-    level: str
-    is_hot: bool
-    size: int
+    name: str
+    problem: str
     description: str
-
-
-@dataclass(frozen=True)
-class SubscriptionRow:
-    """A subscription. `more` has the facts that are collapsed while it is healthy."""
-
-    metrics: SubscriptionMetrics
-    state: labels.SubscriptionState
-    cells: list[PartitionCell]
-    chart: QueueChart
-    facts: list[tuple[str, str]]
-    more: list[tuple[str, str]]
 
 
 @dataclass(frozen=True)
@@ -137,22 +123,27 @@ class IncidentItem:
 
 
 def _load_context() -> dict[str, Any]:
-    now = database.now()
-    snapshot = read_metrics(now, as_counted=True)
-    since = snapshot.counted_at - timedelta(hours=settings.METRICS_PAGE_HOURS)
-    points = defaultdict(list)
-    for point in read_history(since):
-        points[point.subscription].append(point)
-    rows = [_build_row(metrics, snapshot, points, since) for metrics in snapshot.subscriptions]
-    rows.sort(key=lambda row: (-row.state.level, -row.metrics.worst_partition.waiting, row.metrics.name))
-    return {
-        "snapshot": snapshot,
-        "rows": rows,
+    snapshot = read_metrics(database.now(), as_counted=True)
+    rows, jobs = list_rows(snapshot), _list_jobs(snapshot)
+    attention = {
         "incidents": _list_incidents(snapshot),
         "unavailable": _list_unavailable(snapshot),
         "dead_workers": _list_dead_workers(snapshot),
+        "no_worker": not snapshot.workers,
+        "no_scheduler": not any(process.kind == "scheduler" for process in snapshot.processes),
+        "no_monitor": not snapshot.has_monitor,
+        "dead_letters": _count_dead_letters(snapshot),
+        "unsubscribed": snapshot.unsubscribed,
+        "subscriptions": [row for row in rows if row.state.level],
+        "jobs": [job for job in jobs if job.problem],
+    }
+    return {
+        "snapshot": snapshot,
+        "attention": attention if any(attention.values()) else None,
+        "active_rows": [row for row in rows if not row.is_idle],
+        "idle_rows": [row for row in rows if row.is_idle],
+        "healthy_jobs": [job for job in jobs if not job.problem],
         "other_processes": [process for process in snapshot.processes if process.kind != "worker"],
-        "jobs": [(job, _describe_job(job, snapshot)) for job in snapshot.jobs],
     }
 
 
@@ -192,65 +183,31 @@ def _list_dead_workers(snapshot: MetricsSnapshot) -> list[Process]:
     return dead
 
 
-def _build_row(
-    metrics: SubscriptionMetrics, snapshot: MetricsSnapshot, history: dict[int, list[HistoryPoint]], since: datetime
-) -> SubscriptionRow:
-    points = history.get(metrics.partitions[0].sample.subscription_id, [])
-    return SubscriptionRow(
-        metrics,
-        labels.subscription_state(metrics, **THRESHOLDS, is_served=snapshot.is_served(metrics.name)),
-        [_build_cell(metrics, partition) for partition in metrics.partitions],
-        draw_queue_chart(points, since=since, until=snapshot.counted_at, promise=metrics.promise),
-        _list_facts(metrics),
-        _list_more_facts(metrics),
-    )
+def _count_dead_letters(snapshot: MetricsSnapshot) -> dict[str, int]:
+    """Counts those that need a decision by subscription. The snapshot leaves out those without a queue."""
+    by_age = counting.count_undecided_by_age(snapshot.now)
+    return {name: sum(counts) for name, counts in sorted(by_age.items()) if sum(counts)}
 
 
-def _build_cell(metrics: SubscriptionMetrics, partition: PartitionMetrics) -> PartitionCell:
-    level = labels.health_level(partition, metrics.promise, **THRESHOLDS)
-    description = f"Partition {partition.part}: {plurals.count_of(partition.backlog, 'message')}"
-    if partition.backlog:
-        drain_time = labels.format_drain_time(partition.drain_time)
-        description += f", longest wait {span(partition.waiting)}, time to empty: {drain_time}"
-    return PartitionCell(partition, level.name.lower(), metrics.is_hot(partition), int(level) + 1, description)
+def _list_jobs(snapshot: MetricsSnapshot) -> list[JobItem]:
+    """Returns the jobs by name, with the problems that the monitor finds, even before it opens their incidents."""
+    problems: dict[str, list[Condition]] = {}
+    for facts in read_job_facts(load_schedule().values(), snapshot.now):
+        problems[facts.name] = [each for each in check_job(facts, snapshot.now, settings) if each.alarm in JOB_PROBLEMS]
+    return [_build_job(job, problems.get(job.job, []), snapshot) for job in snapshot.jobs]
 
 
-def _list_facts(metrics: SubscriptionMetrics) -> list[tuple[str, str]]:
-    facts = [
-        ("longest wait", span(metrics.worst_partition.waiting) if metrics.backlog else "none"),
-        ("time to empty", labels.format_drain_time(metrics.drain_time)),
-        ("waiting", f"{metrics.backlog:,}"),
-        (
-            "in / out per minute",
-            f"{labels.format_rate(metrics.arrivals_per_minute)} / {labels.format_rate(metrics.completions_per_minute)}",
-        ),
-        ("latency, median", labels.format_seconds(metrics.latency(0.5))),
-        ("latency, 99%", labels.format_seconds(metrics.latency(0.99))),
-    ]
-    if metrics.errors:
-        facts.append(("errors", ", ".join(f"{name} {count:,}" for name, count in sorted(metrics.errors.items()))))
-    if sum(metrics.dead_letters):
-        facts.append(("dead letters", f"{sum(metrics.dead_letters):,}"))
-    return facts
-
-
-def _list_more_facts(metrics: SubscriptionMetrics) -> list[tuple[str, str]]:
-    ratio, unreceived = metrics.receives_per_ack, metrics.total("unreceived")
-    return [
-        ("oldest message", span(metrics.age) if metrics.depth else "none"),
-        ("not received yet", f"{unreceived:,}, oldest {span(metrics.lag)}" if unreceived else "none"),
-        ("in flight", f"{metrics.total('in_flight'):,}"),
-        ("waiting for a retry", f"{metrics.total('retrying') + metrics.total('suspect'):,}"),
-        ("delayed", f"{metrics.total('delayed'):,}"),
-        ("attempts per message", f"{ratio:.2f}" if ratio else "–"),
-        ("time limit", span(metrics.promise)),
-    ]
+def _build_job(job: JobHeartbeat, problems: list[Condition], snapshot: MetricsSnapshot) -> JobItem:
+    words = [JOB_PROBLEMS[problem.alarm] for problem in problems]
+    if job.paused_at:
+        words.append("paused")
+    reasons = [problem.summary for problem in problems if problem.alarm != "job-overdue"]  # the description has that
+    return JobItem(job.job, ", ".join(words), " ".join([_describe_job(job, snapshot), *reasons]))
 
 
 def _describe_job(job: JobHeartbeat, snapshot: MetricsSnapshot) -> str:
-    if job.paused_at:
-        return "paused"
-    age = snapshot.counted_at - (job.ran_at or job.known_since)
-    completed = f"last completed {span(max(age, timedelta(0)))} ago" if job.ran_at else "never completed"
-    late = f"; overdue, the limit is {span(job.limit)}" if age > job.limit else ""
-    return f"{'running; ' if job.running_since else ''}{completed}{late}"
+    age = time_since(job.ran_at or job.known_since, snapshot.counted_at)
+    running = "Running. " if job.running_since else ""
+    completed = f"Last completed {span(age)} ago." if job.ran_at else "Not completed yet."
+    limit = f" The limit is {span(job.limit)}." if age > job.limit else ""
+    return running + completed + limit

@@ -48,25 +48,43 @@ def operator(visit: Visit, site: Site) -> Page:
 def operations(operator: Page) -> Page:
     page = operator
     page.goto(PAGE)
-    expect(page.get_by_role("heading", name="Open incidents")).to_be_visible()
+    expect(page.get_by_role("heading", name="Subscriptions", exact=True)).to_be_visible()
     return page
 
 
 @pytest.mark.soak
 def test_the_operators_page_follows_without_being_loaded_again(operations: Page, site: Site) -> None:
-    chip = operations.locator("section", has=operations.get_by_role("link", name="digest-delivery")).locator(".op-chip")
-    expect(chip).to_have_text("idle")
+    chip = operations.locator("#op-row-digest-delivery .op-chip")
+    figures = operations.locator("#op-more-digest-delivery .op-facts")
+    expect(figures).to_be_hidden()
+    operations.locator("#op-database-summary").press("Enter")
     operations.evaluate("() => { window.stayed = true }")
     site.manage("subscriptions", "pause", "digest-delivery")
     try:
         expect(chip).to_have_text("paused", timeout=20_000)
         assert operations.evaluate("() => window.stayed"), "the page is the same one"
+        expect(operations.get_by_text("idle in a transaction")).to_be_visible()
+        expect(operations.locator("#op-database-summary")).to_be_focused()
+        operations.locator("#op-sum-digest-delivery").press("Enter")
+        expect(figures).to_be_visible()
+        assert faults_within(operations, "#operations") == []
     finally:
         site.manage("subscriptions", "resume", "digest-delivery")
+    expect(chip).to_have_count(0, timeout=20_000)
+    expect(figures, "it has moved to the idle ones, and is still unfolded").to_be_visible()
+    expect(operations.locator("#op-sum-digest-delivery")).to_be_focused()
+
+
+@pytest.mark.soak
+def test_the_operators_page_fits_two_screens(operations: Page) -> None:
+    operations.set_viewport_size({"width": 1280, "height": 800})
+    assert operations.evaluate("() => document.documentElement.scrollHeight") <= 1600
 
 
 @pytest.mark.soak
 def test_the_operators_page_has_no_fault_in_any_look(operations: Page) -> None:
+    assert faults_within(operations, "#operations") == []
+    operations.evaluate("() => document.querySelectorAll('#operations details').forEach(each => each.open = true)")
     assert faults_within(operations, "#operations") == []
 
 

@@ -9,6 +9,7 @@ from datetime import timedelta
 from io import StringIO
 from pathlib import Path
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from django.contrib.auth.models import Permission
@@ -23,17 +24,19 @@ from jobs.incidents.alarms import Condition, Severity, condition
 from jobs.lib import database
 from jobs.metrics import postgres
 from jobs.metrics.snapshot import MetricsSnapshot
-from jobs.models import AuditEntry, Incident, Process
+from jobs.models import AuditEntry, Breaker, Incident, JobRun, Process, ScheduledJob, Subscription
 from jobs.processes import registry
+from jobs.scheduler.job import load_schedule
+from jobs.scheduler.store.declared import insert_missing_jobs
 from tests.cast import with_app
-from tests.jobs.conftest import queue_db, send
+from tests.jobs.conftest import declare, queue_db, send
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.jobs.metrics.conftest import counting, pass_time
-from tests.pages.html import unindent
+from tests.pages.html import Page, unindent
 from winecellar.accounts.models import User
 from winecellar.web import health
 
-__all__ = ["counting", "queue_db", "send"]
+__all__ = ["counting", "declare", "queue_db", "send"]
 PAGE = "/admin/jobs/subscription/operations/"
 RUNBOOKS = Path(__file__).resolve().parents[2] / "docs" / "runbooks"
 MINUTE = timedelta(minutes=1)
@@ -50,39 +53,149 @@ def dora(counting: Count) -> Client:
     return client
 
 
+def unfolded(client: Client) -> str:
+    """The changing part of the page without what is inside <details>."""
+    return re.sub(r"</summary>.*?</details>", "", unindent(client.get(f"{PAGE}part/").text))
+
+
+def table(client: Client) -> dict[str, list[str]]:
+    """The cells of each subscription in the table, in its order."""
+    return {name: cells for rows in Page(unfolded(client)).tables for name, *cells in rows[1:] if cells}
+
+
+def states(client: Client) -> list[tuple[str, str]]:
+    return [(name, cells[0]) for name, cells in table(client).items()]
+
+
 @pytest.mark.slow
 def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client, send: Any, counting: Count) -> None:
     alive()
     send("hot", "hot")
     pass_time(40 * MINUTE)
-    counting()
+    hot = counting().subscription("strict").worst_partition
     late = Condition("queue-late", "strict", Severity.PAGE, "The oldest has waited for 40 min.")
     incidents_store.record([late], checked=["queue-late"], now=database.now(), opens_after={}, closes_after=MINUTE)
     page = unindent(dora.get(PAGE).text)
     assert page.count("op-hot") >= 1
     assert "2 messages, longest wait 40 min" in page
-    assert "<strong>Hot partition</strong>" in page
+    assert f"<strong>Partition {hot.part} is hot</strong>: 2 messages" in unfolded(dora)
     assert 'class="op-chip">late<' in page
     assert "<strong>strict is late</strong>" in page
     assert "/admin/jobs/subscription/runbooks/queue-behind/" in page
     assert "not shrinking" in page
-    assert page.index('id="op-strict"') < page.index('id="op-loose"'), "what is late stands first"
+    assert table(dora)["strict"][:5] == ["late", "2", "2", ANY, "not shrinking"]
+    assert table(dora)["strict"][3].startswith("40 min")
     assert page.count("<svg") >= 4
     assert "style=" not in page.split('id="operations"')[1], "the policy forbids it"
     assert "Last 3 h: the longest wait was 40 min" in page
 
 
 @pytest.mark.slow
-def test_causes_come_first_then_workers_then_subscriptions(dora: Client, counting: Count) -> None:
+def test_a_healthy_site_says_so_and_folds_what_is_idle(dora: Client, counting: Count) -> None:
     alive()
     counting()
     page = unindent(dora.get(PAGE).text)
-    headings = ["Open incidents", "Workers", "Subscriptions", "Schedule", "Database"]
+    headings = ["Subscriptions", "Workers, schedule and database"]
     assert re.findall("<h2>([^<]+)</h2>", page.split('id="operations"')[1]) == headings
-    assert "No open incidents." in page
+    assert "No open incidents. Nothing needs attention." in page
+    assert "4 idle subscriptions" in unfolded(dora)
+    assert "strict" in page
+    assert "strict" not in unfolded(dora)
+    assert "http-equiv" not in page, "a reload would fold what a person has unfolded"
     assert f'<a href="{PAGE}"><strong>Operations</strong></a>' in dora.get("/admin/").content.decode()
     assert "op-row op-page" not in page
     assert ">dead<" not in page
+
+
+@pytest.mark.slow
+def test_subscriptions_that_need_attention_come_first_although_they_are_empty(
+    dora: Client, send: Any, counting: Count, declare: Any
+) -> None:
+    alive()
+    now = database.now()
+    send("a", type_="do_loosely")
+    Subscription.objects.filter(name="strict").update(paused_at=now)
+    make_dead_letter(subscription_name="second")
+    declare("outside", breaker="mail")
+    Breaker.objects.create(name="mail", opened_at=now, probe_at=now, reason="Timed out")
+    counting()
+    assert states(dora) == [
+        ("outside", "breaker open"),
+        ("second", "dead letters"),
+        ("strict", "paused"),
+        ("loose", "working"),
+    ]
+    above_the_table = unfolded(dora).split("<h2>Subscriptions")[0]
+    for text in ("The email provider is unavailable", "1 in second", "paused: 1"):
+        assert text in above_the_table
+    assert "Nothing needs attention" not in above_the_table
+
+
+@pytest.mark.slow
+def test_a_partition_is_named_as_hot_before_it_is_late(dora: Client, send: Any, counting: Count) -> None:
+    alive()
+    send("hot")
+    pass_time(MINUTE)
+    hot = counting().subscription("strict").worst_partition
+    assert ("strict", "hot") in states(dora)
+    assert f"Partition {hot.part} is hot" in unfolded(dora)
+
+
+@pytest.mark.slow
+def test_a_subscription_that_keeps_up_stays_in_the_table_while_it_is_empty(
+    dora: Client, send: Any, counting: Count
+) -> None:
+    alive()
+    send("a", type_="do_loosely")
+    counting()
+    with connection.cursor() as cursor:
+        cursor.execute("DELETE FROM jobs_delivery")
+    counting()
+    assert {name: cells[:2] for name, cells in table(dora).items()} == {"loose": ["working", "0"]}
+
+
+@pytest.mark.slow
+def test_dead_letters_are_shown_at_once_even_without_a_subscription(dora: Client, counting: Count) -> None:
+    alive()
+    make_dead_letter(subscription_name="feed-intake")
+    counting()
+    link = '<a href="/admin/jobs/deadletter/letters/?subscription=feed-intake&amp;decision=open">1 in feed-intake</a>'
+    assert link in unfolded(dora)
+
+
+@pytest.mark.slow
+def test_failed_late_and_paused_jobs_are_shown_and_the_others_folded(dora: Client, counting: Count) -> None:
+    alive()
+    insert_missing_jobs(load_schedule().values())
+    failed, late, paused, *healthy = sorted(load_schedule())
+    now = database.now()
+    times = dict.fromkeys(("scheduled_for", "started_at", "ended_at"), now)
+    JobRun.objects.create(job_id=failed, outcome="failed", origin="slot", attempt=1, reason="Disk full", **times)
+    ScheduledJob.objects.filter(name=late).update(first_seen_at=now - load_schedule()[late].heartbeat - MINUTE)
+    ScheduledJob.objects.filter(name=paused).update(paused_at=now)
+    counting()
+    shown = unfolded(dora)
+    assert re.findall(r'>([\w-]+)</a> <span class="op-chip">(\w+)<', shown) == [
+        (failed, "failed"),
+        (late, "late"),
+        (paused, "paused"),
+    ]
+    assert "has failed: Disk full" in shown
+    assert "Not completed yet. The limit is" in shown
+    assert f">{healthy[-1]}</a>" not in shown
+    assert f">{healthy[-1]}</a> Not completed yet." in unindent(dora.get(PAGE).text)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kind", "text"),
+    [("worker", "No worker is"), ("scheduler", "No scheduler is"), ("watchman", "The monitor is not")],
+)
+def test_a_missing_process_needs_attention(dora: Client, counting: Count, kind: str, text: str) -> None:
+    alive()
+    Process.objects.filter(kind=kind).delete()
+    counting()
+    assert re.findall("<strong>([^<]+) running", unfolded(dora)) == [text]
 
 
 @pytest.mark.slow
@@ -104,7 +217,7 @@ def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, cou
 def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Count) -> None:
     def red() -> set[str]:
         page = unindent(dora.get(PAGE).text)
-        return set(re.findall(r'op-row op-page" aria-labelledby="op-([\w-]+)"', page))
+        return set(re.findall(r'op-row op-page" id="op-row-([\w-]+)"', page))
 
     counting()
     everything = {"strict", "second", "loose", "outside"}

@@ -1,6 +1,6 @@
 "use strict";
 // Polls for the changing part of the operations page every five seconds, and replaces it when it has changed.
-// Keeps expanded sections and the focus. Without this script the whole page reloads.
+// Keeps expanded sections and the focus.
 (() => {
   const SECONDS = 5;
   const part = document.getElementById("operations");
@@ -10,7 +10,8 @@
     const open = [...part.querySelectorAll("details[open]")].map((each) => each.id);
     const focused = part.contains(document.activeElement) ? document.activeElement : null;
     part.replaceChildren(...nodes);
-    for (const id of open) document.getElementById(id)?.setAttribute("open", "");
+    // An expanded subscription that has become idle is now inside the section of idle ones, which opens in its place.
+    for (const id of open) document.getElementById(id)?.closest("details").setAttribute("open", "");
     if (!focused) return;
     const same = focused.id ? document.getElementById(focused.id) : part.querySelector(`a[href="${CSS.escape(focused.getAttribute("href") || "")}"]`);
     same?.focus({ preventScroll: true });
