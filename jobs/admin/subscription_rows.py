@@ -48,7 +48,7 @@ class SubscriptionRow:
 
 
 def list_rows(snapshot: MetricsSnapshot) -> list[SubscriptionRow]:
-    """Returns the subscriptions that need attention, the worst first, and then the others by name."""
+    """Returns the subscriptions by urgency, then by their longest wait, then by name."""
     since = snapshot.counted_at - timedelta(hours=settings.METRICS_PAGE_HOURS)
     history = defaultdict(list)
     for point in read_history(since):
@@ -64,10 +64,10 @@ def list_rows(snapshot: MetricsSnapshot) -> list[SubscriptionRow]:
     return sorted(rows, key=_order)
 
 
-def _order(row: SubscriptionRow) -> tuple[int, timedelta, str]:
-    # Healthy rows ignore their wait, so that they keep their places while the page updates itself.
-    waiting = row.metrics.worst_partition.waiting if row.state.level else timedelta(0)
-    return -row.state.level, -waiting, row.metrics.name
+def _order(row: SubscriptionRow) -> tuple[int, int, str]:
+    # Whole minutes, so that short waits do not shuffle the rows each time the page updates itself.
+    minutes_waited = row.metrics.worst_partition.waiting // timedelta(minutes=1)
+    return -row.state.level, -minutes_waited, row.metrics.name
 
 
 def _find_state(metrics: SubscriptionMetrics, snapshot: MetricsSnapshot) -> SubscriptionState:

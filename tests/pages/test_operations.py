@@ -98,7 +98,7 @@ def test_a_healthy_site_says_so_and_folds_what_is_idle(dora: Client, counting: C
     headings = ["Subscriptions", "Workers, schedule and database"]
     assert re.findall("<h2>([^<]+)</h2>", page.split('id="operations"')[1]) == headings
     assert "No open incidents. Nothing needs attention." in page
-    assert "4 idle subscriptions" in unfolded(dora)
+    assert f"{Subscription.objects.count()} idle subscriptions" in unfolded(dora)
     assert "strict" in page
     assert "strict" not in unfolded(dora)
     assert "http-equiv" not in page, "a reload would fold what a person has unfolded"
@@ -147,6 +147,7 @@ def test_a_subscription_that_keeps_up_stays_in_the_table_while_it_is_empty(
 ) -> None:
     alive()
     send("a", type_="do_loosely")
+    pass_time(MINUTE)
     counting()
     with connection.cursor() as cursor:
         cursor.execute("DELETE FROM jobs_delivery")
