@@ -144,6 +144,7 @@ ALARM_WARN_SHARE = 0.5  # of ALERT_PROMISE, after which a waiting message is a w
 ALARM_PAGE_SHARE = 0.8  # of ALERT_PROMISE, after which a waiting message is urgent
 ALARM_OPENS_AFTER = timedelta(minutes=2)  # how long a trend has to hold
 # An alarm opens if a subscription gets no messages for this long, and for this many times its longest gap in a day.
+# A day or more turns that alarm off, for work that does not come around the clock.
 ARRIVALS_SILENT_AFTER = timedelta(minutes=15)
 ARRIVALS_SILENT_FACTOR = 3  # times the longest gap: see ARRIVALS_SILENT_AFTER
 PAUSED_TOO_LONG = timedelta(hours=1)  # a subscription paused for longer was probably forgotten

@@ -86,6 +86,8 @@ WORKER_LISTEN = env.flag("WORKER_LISTEN", default=True)
 # WORKER_LANES is the released name of the variable.
 WORKER_CONSUMERS = env.number("WORKER_CONSUMERS", default=env.number("WORKER_LANES", default=2, at_least=1), at_least=1)
 SCHEDULER_RUNS_AT_ONCE = env.number("SCHEDULER_RUNS_AT_ONCE", default=3, at_least=1)
+# Turns `arrivals-stopped` off: shops' passes end, and merchants sleep. `prices-missing` watches each by its own rhythm.
+ARRIVALS_SILENT_AFTER = timedelta(days=1)
 ALARM_MAIL_TO = env.parts("ALARM_MAIL_TO", parsers.parse_email_addresses, default=[], example="ops@cellar.example")
 ALARM_WEBHOOK_URL = env.read(
     "ALARM_WEBHOOK_URL", parsers.parse_http_url, default="", example="https://hooks.example/winecellar"

@@ -128,6 +128,8 @@ BREAKER_ALARMS = {
     ),
 }
 _QUEUE_CAUSES = ("no-worker", "subscription-unserved", "provider-away")
+_WAIT_CAUSES = (*_QUEUE_CAUSES, "type-unknown", "connection-refused")
+_PARTITION_CAUSES = ("partition-hot", "message-cycling")
 QUEUE_ALARMS = {
     "subscription-unserved": Alarm(
         "No worker handles {subject}",
@@ -143,29 +145,16 @@ QUEUE_ALARMS = {
     "connection-refused": Alarm(
         "The database refuses connections for {subject}", WARN, "postgres-failover#out-of-connections"
     ),
-    "queue-behind": Alarm(
-        "{subject} is behind", WARN, "queue-behind", symptom_of=(*_QUEUE_CAUSES, "type-unknown", "connection-refused")
-    ),
+    # These two hold only together with `queue-behind`. As its symptoms, they would never notify anybody.
+    "partition-hot": Alarm("A partition is hot: {subject}", WARN, "hot-partition", symptom_of=_WAIT_CAUSES),
+    "message-cycling": Alarm("A message keeps failing: {subject}", WARN, "poison-message", symptom_of=_WAIT_CAUSES),
+    "queue-behind": Alarm("{subject} is behind", WARN, "queue-behind", symptom_of=(*_WAIT_CAUSES, *_PARTITION_CAUSES)),
     "queue-growing": Alarm(
         "{subject} will not catch up in time",
         WARN,
         "queue-behind",
         opens_after="ALARM_OPENS_AFTER",
-        symptom_of=(*_QUEUE_CAUSES, "queue-late", "queue-behind"),
-    ),
-    "partition-hot": Alarm(
-        "A partition is hot: {subject}",
-        WARN,
-        "hot-partition",
-        opens_after="ALARM_OPENS_AFTER",
-        symptom_of=(*_QUEUE_CAUSES, "queue-late", "queue-behind"),
-    ),
-    "message-cycling": Alarm(
-        "A message keeps failing: {subject}",
-        WARN,
-        "poison-message",
-        opens_after="ALARM_OPENS_AFTER",
-        symptom_of=(*_QUEUE_CAUSES, "queue-late", "queue-behind"),
+        symptom_of=(*_QUEUE_CAUSES, *_PARTITION_CAUSES, "queue-late", "queue-behind"),
     ),
     "arrivals-stopped": Alarm("No messages are arriving for {subject}", WARN, "queue-behind#3-nothing-arrives"),
     "subscription-suspended": Alarm(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from datetime import timedelta
 from textwrap import indent
 from typing import Any
 
@@ -105,7 +106,9 @@ def _closed_context(incident: Incident) -> dict[str, Any]:
     if incident.resolved_by:
         return {**context, **_resolved_context(incident)}
     ended_at = selectors.ended_at(incident)
-    return {**context, "ended_at": utc(ended_at), "duration": span(ended_at - incident.since)}
+    lasted = ended_at - incident.since
+    is_measured = lasted >= timedelta(seconds=1)  # not if a single check found the problem
+    return {**context, "ended_at": utc(ended_at), "duration": span(lasted) if is_measured else ""}
 
 
 def _resolved_context(incident: Incident) -> dict[str, str]:

@@ -17,26 +17,28 @@ RECENT_SLOTS = 50  # the last run is searched among these, as only successes hav
 
 READ_JOBS = f"""
 SELECT j.name, j.cron, j.zone, j.first_seen_at, j.paused_at, j.noted_until, l.expires_at, running.task_id,
-       running.scheduled_for AS running_slot, running.started_at AS running_since,
-       last.scheduled_for, last.started_at, last.ended_at, last.outcome, last.origin, last.reason,
+       running.scheduled_for AS running_slot, running.started_at AS running_since, running.done AS running_done,
+       last.scheduled_for, last.started_at, last.ended_at, last.outcome, last.origin, last.reason, last.done,
        (SELECT max(ended_at) FROM jobs_run
         WHERE job = j.name AND outcome = 'ran' AND ended_at >= j.first_seen_at) AS ran_at,
-       earlier.usual, earlier.samples
+       earlier.usual, earlier.usual_done, earlier.samples
 FROM jobs_job j JOIN jobs_lock l ON l.job = j.name
 LEFT JOIN jobs_run running ON running.job = j.name AND running.outcome = 'running'
 LEFT JOIN LATERAL (
     SELECT * FROM (
-        (SELECT id, scheduled_for, started_at, ended_at, outcome, origin, reason FROM jobs_run
+        (SELECT id, scheduled_for, started_at, ended_at, outcome, origin, reason, done FROM jobs_run
          WHERE job = j.name AND outcome IN ('ran', 'failed', 'crashed')
          ORDER BY scheduled_for DESC LIMIT {RECENT_SLOTS})
         UNION ALL
-        (SELECT id, scheduled_for, started_at, ended_at, outcome, origin, reason FROM jobs_run
+        (SELECT id, scheduled_for, started_at, ended_at, outcome, origin, reason, done FROM jobs_run
          WHERE job = j.name AND outcome = 'ran' ORDER BY ended_at DESC LIMIT 1)
     ) ended ORDER BY ended_at DESC LIMIT 1
 ) last ON true
 CROSS JOIN LATERAL (
-    SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY took) AS usual, count(*) AS samples
-    FROM (SELECT ended_at - started_at AS took FROM jobs_run WHERE job = j.name AND outcome = 'ran' AND id <> last.id
+    SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY took) AS usual, count(*) AS samples,
+           percentile_disc(0.5) WITHIN GROUP (ORDER BY done) AS usual_done
+    FROM (SELECT ended_at - started_at AS took, coalesce(done, 0) AS done FROM jobs_run
+          WHERE job = j.name AND outcome = 'ran' AND id <> last.id
           ORDER BY ended_at DESC LIMIT {RUNS_FOR_USUAL_DURATION}) completed
 ) earlier
 WHERE j.retired_at IS NULL
@@ -51,7 +53,8 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
     for job in jobs:
         if (row := rows.get(job.name)) is None:
             continue
-        last = RunFacts(row.scheduled_for, row.started_at, row.ended_at, row.outcome, row.origin, row.reason)
+        last = RunFacts(row.scheduled_for, row.started_at, row.ended_at, row.outcome, row.origin, row.reason, row.done)
+        running = RunFacts(row.running_slot, row.running_since, done=row.running_done)
         yield JobFacts(
             name=job.name,
             heartbeat=job.heartbeat,
@@ -59,10 +62,11 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
             first_seen_at=row.first_seen_at,
             paused_at=row.paused_at,
             ran_at=row.ran_at,
-            running=RunFacts(row.running_slot, row.running_since) if row.running_slot else None,
+            running=running if row.running_slot else None,
             lock_expires_at=row.expires_at if row.running_slot and not row.task_id else None,
             last=last if row.outcome else None,
             usual=row.usual,
+            usual_done=row.usual_done or 0,
             samples=row.samples,
             unnoticed=cron.latest_slot_since(row.cron, row.noted_until, expected_until, row.zone),
             task_id=row.task_id or "",

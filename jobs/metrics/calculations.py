@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from statistics import median_low
 from typing import TYPE_CHECKING, NamedTuple
 
 from jobs.metrics.counters import MessageCounts, bucket_bound
@@ -16,9 +17,12 @@ from jobs.metrics.counters import MessageCounts, bucket_bound
 if TYPE_CHECKING:
     from jobs.models import PartitionCount
 
-ZERO = timedelta(0)
+ZERO, MINUTE = timedelta(0), timedelta(minutes=1)
 GROWING = timedelta.max  # the drain time of a queue that never empties at its current rates
-HOT_FACTOR = 8  # a hot partition waits this much longer, or is this much deeper, than the median one
+HANDFUL = 10  # so few messages show no trend, and may share a partition by chance
+HOT_FACTOR = 8  # a hot partition has this many times the backlog of the median one
+HOT_BACKLOG = 800  # a smaller backlog is hot only after it has waited for HOT_WAIT_SHARE of the promised time
+HOT_WAIT_SHARE = 0.125
 
 
 def quantile(counts: Mapping[int, int], share: float) -> float | None:
@@ -71,12 +75,16 @@ def time_since(since: datetime | None, now: datetime) -> timedelta:
 
 @dataclass(frozen=True)
 class PartitionMetrics:
-    """The metrics of one partition at `now`, whose `counts` cover the last `minutes`."""
+    """The metrics of one partition at `now`, whose `counts` cover the last `minutes`.
+
+    `earlier_backlogs`: what was counted in the last two minutes, by how long ago.
+    """
 
     sample: PartitionCount
     counts: MessageCounts
     minutes: float
     now: datetime
+    earlier_backlogs: Mapping[timedelta, int] = field(default_factory=dict)
 
     @property
     def part(self) -> int:
@@ -121,9 +129,24 @@ class PartitionMetrics:
 
     @property
     def drain_time(self) -> timedelta:
-        return estimate_drain_time(
+        """Returns when nothing will wait, by the rates or by the backlog's recent fall, whichever is sooner."""
+        # The rates still hold a burst minutes after its end, while the backlog has long been falling.
+        by_rates = estimate_drain_time(
             self.ready, arriving=self.arrivals_per_minute, completing=self.completions_per_minute
         )
+        by_fall = estimate_drain_time(self.ready, arriving=0, completing=self.fall_per_minute)
+        return min(by_rates, by_fall)
+
+    @property
+    def fall_per_minute(self) -> float:
+        """Returns how fast the backlog has fallen lately. Zero or less if it has not."""
+        falls = ((earlier - self.backlog) / (ago / MINUTE) for ago, earlier in self.earlier_backlogs.items())
+        return max(falls, default=0)
+
+    @property
+    def small_backlog(self) -> float:
+        """Returns up to how many waiting messages it keeps up: a minute's work, or a handful."""
+        return max(self.completions_per_minute, HANDFUL)
 
     @property
     def is_cycling(self) -> bool:
@@ -202,11 +225,10 @@ class SubscriptionMetrics:
         return quantile(self.latencies, share)
 
     def is_hot(self, partition: PartitionMetrics) -> bool:
-        """Returns whether it is far later, or far deeper, than the subscription's median partition."""
-        if len(self.partitions) < 2 or not partition.backlog:
+        """Returns whether it has much work, and far more than the median partition: of two, than the other one."""
+        # The last batches of a burst over many keys are in one partition too, but are not much work.
+        if partition.is_cycling or partition.backlog <= partition.small_backlog:
             return False
-        middle = len(self.partitions) // 2
-        waits = sorted(p.waiting for p in self.partitions)[middle]
-        backlogs = sorted(p.backlog for p in self.partitions)[middle]
-        late = partition.waiting > HOT_FACTOR * max(waits, timedelta(seconds=5))
-        return late or partition.backlog > HOT_FACTOR * max(backlogs, 100)
+        if partition.backlog <= HOT_FACTOR * median_low(each.backlog for each in self.partitions):
+            return False
+        return partition.backlog > HOT_BACKLOG or partition.waiting > HOT_WAIT_SHARE * self.promise

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 
+from jobs.conf import settings
 from jobs.lib.database import fetch_tuples
-from jobs.metrics.calculations import ArrivalHistory, HistoryPoint
+from jobs.metrics.calculations import MINUTE, ArrivalHistory, HistoryPoint
 from jobs.metrics.counters import MessageCounts
 
 ARRIVAL_SLOT = timedelta(minutes=5)  # arrivals are recorded per slot, so that a day of them is quick to read
@@ -22,6 +23,20 @@ def read_message_counts(since: datetime) -> dict[tuple[int, int], MessageCounts]
             [since],
         )
     }
+
+
+def read_earlier_backlogs(now: datetime) -> dict[tuple[int, int], dict[timedelta, int]]:
+    """Returns each partition's backlog at the end of the last two whole minutes, by how long ago it was counted."""
+    this_minute = now.replace(second=0, microsecond=0)
+    rows = fetch_tuples(
+        "SELECT subscription_id, part, minute, depth FROM jobs_minute WHERE minute >= %s AND minute < %s AND depth > 0",
+        [this_minute - 2 * MINUTE, this_minute],
+    )
+    found: dict[tuple[int, int], dict[timedelta, int]] = {}
+    for subscription, part, minute, backlog in rows:
+        counted_at = minute + MINUTE - settings.MONITOR_INTERVAL  # at the earliest, so that no fall is overrated
+        found.setdefault((subscription, part), {})[now - counted_at] = backlog
+    return found
 
 
 OCCURRENCES = (

@@ -29,7 +29,7 @@ from jobs.metrics.counters import (
     UNKNOWN,
     MessageCounts,
 )
-from jobs.metrics.history import read_arrival_histories, read_message_counts, read_occurrences
+from jobs.metrics.history import read_arrival_histories, read_earlier_backlogs, read_message_counts, read_occurrences
 from jobs.models import Breaker, Incident, PartitionCount, Process, Subscription
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.store.declared import job_histories
@@ -152,15 +152,15 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     since = _rates_since(now)
     minutes = (now - since) / timedelta(minutes=1)
     counts = read_message_counts(since)
+    backlogs = read_earlier_backlogs(now) if any(sample.depth > sample.delayed for sample in samples) else {}
     latencies_since = now - settings.METRICS_LATENCY_WINDOW
     kinds = dict.fromkeys([APPLIED, ERROR, *TASK_OUTCOMES.values()], latencies_since)
     occurrences = read_occurrences({**kinds, UNKNOWN: since, REFUSED: since})
     arrivals, undecided = read_arrival_histories(now - DAY), counting.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
-        partition = PartitionMetrics(
-            sample, counts.get((sample.subscription_id, sample.part), MessageCounts()), minutes, now
-        )
+        key = (sample.subscription_id, sample.part)
+        partition = PartitionMetrics(sample, counts.get(key, MessageCounts()), minutes, now, backlogs.get(key, {}))
         partitions.setdefault(sample.subscription_id, []).append(partition)
     return [
         SubscriptionMetrics(

@@ -15,6 +15,7 @@ import structlog
 from django.db import transaction
 
 from jobs.conf import settings
+from jobs.lib import database
 from jobs.processes import registry
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job
@@ -43,6 +44,8 @@ class Scheduler:
         """
         store.insert_missing_jobs(self._jobs.values())
         store.revive_jobs(self._jobs)
+        for name in store.never_planned(self._jobs):
+            _take_on(self._jobs[name])
         for name, (expression, zone, _) in store.planned_until(self._jobs).items():
             if (expression, zone) != (self._jobs[name].stored_cron, self._jobs[name].zone_name):
                 log.warning("schedule.not_migrated", job=name, in_force=f"{expression} {zone}")
@@ -96,6 +99,17 @@ class Scheduler:
     def close(self) -> None:
         registry.unregister_process("scheduler", self._owner)
         log.info("scheduler.stopped")
+
+
+def _take_on(job: Job) -> None:
+    """Plans a job's slots since `migrate` added it, and starts its heartbeat: without a scheduler it was not late."""
+    # Until this scheduler's first heartbeat, `scheduler-silent` holds back the job's alarms.
+    with transaction.atomic():
+        store.lock_job(job.name)
+        now = database.now()
+        while plan_due_slots(job, now=now):
+            pass
+        store.set_first_seen(job.name, now)
 
 
 def plan_due_slots(job: Job, *, now: datetime) -> list[PlannedSlot]:

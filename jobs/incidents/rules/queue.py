@@ -28,7 +28,7 @@ def check_queue(
     for subscription in subscriptions:
         depends_on = frozenset({WORKER, subscription.name, subscription.provider} - {""})
         for found in _check_subscription(subscription, now, settings):
-            yield replace(found, depends_on=depends_on)
+            yield replace(found, depends_on=found.depends_on | depends_on)
 
 
 def _check_subscription(
@@ -39,7 +39,9 @@ def _check_subscription(
         summary = f"Paused since {utc(paused_at)}. Waiting messages: {subscription.backlog:,}."
         yield condition("subscription-suspended", subscription.name, summary)
     yield from _check_waiting_times(subscription, settings)
-    yield from _check_trends(subscription, settings)
+    if not paused_at:
+        yield from _check_partitions(subscription, settings)
+        yield from _check_trend(subscription, settings)
     if subscription.unknown_types:
         types = ", ".join(sorted(subscription.unknown_types))
         summary = (
@@ -55,8 +57,7 @@ def _check_subscription(
 
 def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
     worst, promise = subscription.worst_partition, subscription.promise
-    warn_after = promise * settings.ALARM_WARN_SHARE
-    if worst.waiting < warn_after:
+    if worst.waiting < promise * settings.ALARM_WARN_SHARE:
         return
     count, wait = subscription.backlog, span(worst.waiting)
     if count == 1:
@@ -68,29 +69,43 @@ def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettin
     summary += f" The limit is {span(promise)}."
     if subscription.paused_at:
         summary = f"The subscription has been paused since {utc(subscription.paused_at)}. {summary}"
-    yield condition("queue-behind", subscription.name, summary)
+    yield condition("queue-behind", subscription.name, summary, depends_on=_depends_on(subscription, worst))
     if worst.waiting >= promise * settings.ALARM_PAGE_SHARE:
         yield condition("queue-late", subscription.name, summary)
+
+
+def _check_partitions(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
+    """Finds why a partition is behind, if the reason is its own."""
     for partition in subscription.partitions:
-        if partition.waiting >= warn_after and not partition.is_cycling and subscription.is_hot(partition):
+        if partition.waiting < subscription.promise * settings.ALARM_WARN_SHARE:
+            continue
+        name = _partition_name(subscription, partition)
+        if subscription.is_hot(partition):
             summary = (
                 f"This partition has {partition.backlog:,} of the {subscription.backlog:,} waiting messages,"
-                f" the oldest for {span(partition.waiting)}. The other partitions keep up."
+                f" the oldest for {span(partition.waiting)}. The limit is {span(subscription.promise)}."
             )
-            yield condition("partition-hot", _partition_name(subscription, partition), summary)
+            yield condition("partition-hot", name, summary)
+        if partition.is_cycling:
+            age = span(partition.age)
+            if partition.backlog == 1:
+                summary = f"1 message keeps failing. It was published {age} ago."
+            else:
+                summary = f"{partition.backlog:,} messages keep failing. The oldest was published {age} ago."
+            yield condition("message-cycling", name, summary)
 
 
-def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
+def _check_trend(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
     # The rates of a few minutes say little about a route that may take hours, until its messages have waited a while.
     patience = (subscription.promise - settings.ALERT_PROMISE) * TREND_PATIENCE_SHARE
     growing = [
         partition
         for partition in subscription.partitions
         if partition.drain_time > subscription.promise
-        and partition.ready > max(partition.completions_per_minute, 10)
+        and partition.ready > partition.small_backlog
         and partition.waiting >= patience
     ]
-    if growing and not subscription.paused_at:
+    if growing:
         worst = max(growing, key=lambda partition: (partition.drain_time, partition.backlog))
         if len(subscription.partitions) > 1:
             backlog = f"{worst.backlog:,} messages are waiting in partition {worst.part}."
@@ -100,17 +115,17 @@ def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> 
             outlook = "The queue is not getting shorter."
         else:
             outlook = f"Processing them takes {span(worst.drain_time)} at the current rate."
-        arriving, completing = worst.arrivals_per_minute, worst.completions_per_minute
-        rates = f"Per minute, {arriving:,.0f} arrive and {completing:,.0f} are processed."
-        yield condition("queue-growing", subscription.name, f"{backlog} {outlook} {rates}")
-    for partition in subscription.partitions:
-        if partition.is_cycling and partition.waiting >= subscription.promise * settings.ALARM_WARN_SHARE:
-            age = span(partition.age)
-            if partition.backlog == 1:
-                summary = f"1 message keeps failing. It was published {age} ago."
-            else:
-                summary = f"{partition.backlog:,} messages keep failing. The oldest was published {age} ago."
-            yield condition("message-cycling", _partition_name(subscription, partition), summary)
+        if worst.fall_per_minute > 0:
+            rates = f"The queue shrinks by {worst.fall_per_minute:,.0f} a minute."
+        else:
+            arriving, completing = worst.arrivals_per_minute, worst.completions_per_minute
+            rates = f"Per minute, {arriving:,.0f} arrive and {completing:,.0f} are processed."
+        summary = f"{backlog} {outlook} {rates}"
+        yield condition("queue-growing", subscription.name, summary, depends_on=_depends_on(subscription, worst))
+
+
+def _depends_on(subscription: SubscriptionMetrics, partition: PartitionMetrics) -> frozenset[str]:
+    return frozenset({_partition_name(subscription, partition)})
 
 
 def _partition_name(subscription: SubscriptionMetrics, partition: PartitionMetrics) -> str:

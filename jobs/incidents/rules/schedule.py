@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 
 MIN_RUNS = 5  # fewer runs have no usual duration
+MORE_WORK = 2  # a run that has done more than this many times the usual work may take longer
 
 
 @dataclass(frozen=True)
@@ -27,6 +28,7 @@ class RunFacts:
     outcome: str = SlotOutcome.RUNNING
     origin: str = SlotOrigin.SLOT
     reason: str = ""
+    done: int | None = None  # the progress that it has reported
 
     @property
     def duration(self) -> timedelta | None:
@@ -39,7 +41,8 @@ class JobFacts:
 
     `ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
     `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned. `excused_until`: after
-    an outage, the job is not overdue before this time. `task_id`: the task that `running` waits for.
+    an outage, the job is not overdue before this time. `task_id`: the task that `running` waits for. `usual_done`: the
+    median progress that those runs reported.
     """
 
     name: str
@@ -56,6 +59,7 @@ class JobFacts:
     unnoticed: datetime | None
     excused_until: datetime | None = None
     task_id: str = ""
+    usual_done: int = 0
     downtimes: Downtimes = NO_DOWNTIMES
 
 
@@ -104,7 +108,7 @@ def _why_slow(job: JobFacts, now: datetime, settings: LazySettings) -> str:
     if job.usual is None or job.samples < MIN_RUNS:
         return ""
     limit = max(job.usual * settings.SLOW_RUN_FACTOR, settings.SLOW_RUN_FLOOR)
-    running, last = (_unless_disturbed(run, job.downtimes, settings) for run in (job.running, job.last))
+    running, last = (_if_comparable(run, job, settings) for run in (job.running, job.last))
     if running and now - running.started_at > limit:
         took = span(now - running.started_at)
         return f"The run of {utc(running.scheduled_for)} has taken {took} so far. It usually takes {span(job.usual)}."
@@ -115,8 +119,11 @@ def _why_slow(job: JobFacts, now: datetime, settings: LazySettings) -> str:
     return ""
 
 
-def _unless_disturbed(run: RunFacts | None, downtimes: Downtimes, settings: LazySettings) -> RunFacts | None:
-    """Returns None for a run during which the computer may have slept, or had everything to catch up at once."""
-    if run and downtimes.back_at and run.started_at < downtimes.back_at + settings.SITE_CATCH_UP_TIME:
+def _if_comparable(run: RunFacts | None, job: JobFacts, settings: LazySettings) -> RunFacts | None:
+    """Returns None for a run that had far more to do than usual, or during which the computer may have slept."""
+    if run is None or (run.done or 0) > MORE_WORK * job.usual_done:
+        return None
+    back_at = job.downtimes.back_at
+    if back_at and run.started_at < back_at + settings.SITE_CATCH_UP_TIME:
         return None
     return run

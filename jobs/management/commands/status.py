@@ -130,7 +130,7 @@ def _json_report(metrics: MetricsSnapshot, conditions: Sequence[Condition], leve
                 "applied_p50": s.latency(0.5),
                 "applied_p99": s.latency(0.99),
                 "errors": dict(s.errors),
-                "partitions": [_json_partition(partition) for partition in s.partitions],
+                "partitions": [_json_partition(partition, is_hot=s.is_hot(partition)) for partition in s.partitions],
             }
             for s in metrics.subscriptions
         },
@@ -142,7 +142,7 @@ def _json_condition(condition: Condition) -> dict[str, Any]:
     return {**asdict(condition), "depends_on": sorted(condition.depends_on), "since": since}
 
 
-def _json_partition(partition: PartitionMetrics) -> dict[str, Any]:
+def _json_partition(partition: PartitionMetrics, *, is_hot: bool) -> dict[str, Any]:
     is_growing = partition.drain_time == GROWING
     return {
         "partition": partition.part,
@@ -158,4 +158,5 @@ def _json_partition(partition: PartitionMetrics) -> dict[str, Any]:
         "completions_per_minute": partition.completions_per_minute,
         "drain_seconds": None if is_growing else partition.drain_time.total_seconds(),
         "growing": is_growing,
+        "hot": is_hot,
     }

@@ -17,7 +17,16 @@ from jobs.scheduler.store.claims import (
     request_runs,
     running_slot,
 )
-from jobs.scheduler.store.declared import insert_missing_jobs, retire_job, revive_jobs, set_paused, sync_jobs
+from jobs.scheduler.store.declared import (
+    insert_missing_jobs,
+    lock_job,
+    never_planned,
+    retire_job,
+    revive_jobs,
+    set_first_seen,
+    set_paused,
+    sync_jobs,
+)
 from jobs.scheduler.store.locks import hold_lock, owns_run, renew_lock, save_progress
 from jobs.scheduler.store.results import finish, lock_expired_runs, purge_runs, requeue
 from jobs.scheduler.store.slots import lock_for_planning, planned_until, save_planned_slots, supersede_waiting
@@ -33,6 +42,8 @@ __all__ = [
     "insert_missing_jobs",
     "lock_expired_runs",
     "lock_for_planning",
+    "lock_job",
+    "never_planned",
     "owns_run",
     "planned_until",
     "purge_runs",
@@ -47,6 +58,7 @@ __all__ = [
     "save_planned_slots",
     "save_progress",
     "save_task",
+    "set_first_seen",
     "set_paused",
     "supersede_waiting",
     "sync_jobs",

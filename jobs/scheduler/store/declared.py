@@ -47,6 +47,13 @@ UPDATE jobs_job SET retired_at = NULL, first_seen_at = clock.now, noted_until = 
 FROM (SELECT clock_timestamp() AS now) clock
 WHERE name = ANY (%s) AND retired_at IS NOT NULL
 """
+NEVER_PLANNED = """
+SELECT name FROM jobs_job j
+WHERE name = ANY (%s) AND NOT EXISTS (SELECT FROM jobs_run WHERE job = j.name AND origin <> 'by_hand')
+"""
+SET_FIRST_SEEN = """
+UPDATE jobs_job SET first_seen_at = %(now)s, noted_until = greatest(noted_until, %(now)s) WHERE name = %(job)s
+"""
 RETIRE_JOBS = "UPDATE jobs_job SET retired_at = clock_timestamp() WHERE retired_at IS NULL AND name <> ALL (%s)"
 
 
@@ -74,6 +81,21 @@ def retire_job(job: str) -> None:
 
 def revive_jobs(jobs: Iterable[str]) -> None:
     execute(REVIVE_JOBS, [list(jobs)])
+
+
+def never_planned(jobs: Iterable[str]) -> list[str]:
+    """Returns the jobs of which no scheduler has planned a slot yet."""
+    return [name for (name,) in fetch_tuples(NEVER_PLANNED, [list(jobs)])]
+
+
+def lock_job(job: str) -> None:
+    """Waits until no other scheduler plans the job, and keeps them out until the transaction ends."""
+    execute("SELECT FROM jobs_job WHERE name = %s FOR NO KEY UPDATE", [job])
+
+
+def set_first_seen(job: str, now: datetime) -> None:
+    """Lets the job's heartbeat count from now. Plan its earlier slots first, or they are left out."""
+    execute(SET_FIRST_SEEN, {"job": job, "now": now})
 
 
 def set_paused(job: str, *, paused: bool) -> bool:
