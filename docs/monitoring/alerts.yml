@@ -102,18 +102,6 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/postgres-failover.md
-      - alert: QueueBehind
-        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="queue-behind"})'
-        labels: {severity: warn}
-        annotations:
-          summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/queue-behind.md
-      - alert: QueueGrowing
-        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="queue-growing"})'
-        labels: {severity: warn}
-        annotations:
-          summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/queue-behind.md
       - alert: PartitionHot
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="partition-hot"})'
         labels: {severity: warn}
@@ -126,6 +114,18 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/poison-message.md
+      - alert: QueueBehind
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="queue-behind"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/queue-behind.md
+      - alert: QueueGrowing
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="queue-growing"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/queue-behind.md
       - alert: ArrivalsStopped
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="arrivals-stopped"})'
         labels: {severity: warn}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from itertools import accumulate
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import psycopg
@@ -13,6 +14,7 @@ from django.core import mail
 from django.db import OperationalError
 from django.test import Client
 
+from jobs.incidents import monitor
 from jobs.incidents.monitor import DatabaseOutage
 from jobs.lib.database import outage
 from tests.deployment.test_doctor import assert_names
@@ -151,13 +153,16 @@ REFUSED = OperationalError("connection failed: Connection refused")
     ],
 )
 def test_the_email_about_an_outage_names_a_full_disk(
-    disk: Disk, settings: Any, used: int, errors: list[OperationalError], title: str
+    disk: Disk, settings: Any, monkeypatch: pytest.MonkeyPatch, used: int, errors: list[OperationalError], title: str
 ) -> None:
     disk.used, settings.ALARM_MAIL_TO = used, ["ops@cellar.example"]
     database = DatabaseOutage()
-    for error in errors[:-1]:
+    for error in errors:
         database.report(error)
-    settings.DATABASE_OUTAGE_AFTER = timedelta(0)
+    assert not mail.outbox
+    monkeypatch.setattr(
+        monitor, "datetime", SimpleNamespace(now=lambda zone: datetime.now(zone) + timedelta(minutes=1))
+    )
     database.report(errors[-1])
     (email,) = mail.outbox
     assert title in email.subject

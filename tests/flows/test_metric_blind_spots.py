@@ -6,8 +6,9 @@ Whoever watches one figure (depth, a mean, a rate of errors) is told nothing in 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import timedelta
-from statistics import mean
+from statistics import median
 from typing import Any
 
 import psycopg
@@ -19,7 +20,6 @@ from jobs.incidents import monitor, rules
 from jobs.metrics import reporter
 from jobs.metrics.calculations import GROWING
 from jobs.metrics.snapshot import MetricsSnapshot
-from jobs.queue import maintenance
 from jobs.testing import run_pending
 from tests.jobs import routes
 from tests.jobs.conftest import queue_db, send
@@ -91,10 +91,9 @@ def _fail(error: Exception) -> None:
 
 
 def test_one_partition_forty_minutes_behind_among_idle_ones(send: Any, counting: Count) -> None:
-    """Its own age sees it, and its own drain time. Every mean, sum and percentile over the subscription is fine."""
-    maintenance.repartition(name="strict", partitions=16)
+    """Its own age sees it, and its own drain time. Every median, sum and percentile over the subscription is fine."""
     reporter.report_status({})
-    send("hot", "hot", "hot")
+    send(*["hot"] * 30)
     pass_time(40 * MINUTE)
     run_pending("second")
     with connection.cursor() as cursor:  # somebody holds them, and does nothing
@@ -114,8 +113,8 @@ def test_one_partition_forty_minutes_behind_among_idle_ones(send: Any, counting:
     assert {"queue-late", "partition-hot"} <= alarms(reading)
     # Blind:
     waits = [p.waiting.total_seconds() for each in reading.subscriptions for p in each.partitions]
-    assert mean(waits) < 0.5 * 5 * 60, "the mean over all partitions is below every threshold"
-    assert s.depth == 3
+    assert median(waits) == 0
+    assert s.depth == 30
     assert s.latency(0.99) is not None
     assert s.latency(0.99) < 60  # type: ignore[operator]
     assert s.completions_per_minute >= s.arrivals_per_minute, "in all, as much goes as comes"
@@ -123,7 +122,7 @@ def test_one_partition_forty_minutes_behind_among_idle_ones(send: Any, counting:
     assert s.errors == {}
 
 
-def test_a_producer_that_stopped_with_an_empty_queue(counting: Count) -> None:
+def test_a_producer_that_stopped_with_an_empty_queue(counting: Count, settings: Any) -> None:
     """Only the time since the last arrival sees it: depth, age, lag, drain time and errors are those of a good day."""
     with connection.cursor() as cursor:
         cursor.execute(
@@ -135,6 +134,8 @@ def test_a_producer_that_stopped_with_an_empty_queue(counting: Count) -> None:
     s = reading.subscription("strict")
     assert s.arrivals is not None
     assert reading.now - s.arrivals.last >= 50 * MINUTE
+    assert alarms(reading) == set(), "the site watches each merchant instead"
+    del settings.ARRIVALS_SILENT_AFTER  # as in a project that uses the queue alone
     assert alarms(reading) == {"arrivals-stopped"}
     # Blind:
     assert (s.depth, s.age, s.lag, s.drain_time, s.worst_partition.waiting) == (0, NONE, NONE, NONE, NONE)
@@ -145,7 +146,6 @@ def test_a_producer_that_stopped_with_an_empty_queue(counting: Count) -> None:
 
 def test_a_session_idle_in_a_transaction_that_holds_the_horizon(send: Any, counting: Count, settings: Any) -> None:
     """Only the database's own view sees it, and names it; the queue works on, and its gauges are content."""
-    settings.HORIZON_HELD_AFTER = timedelta(hours=1)
     assert not list(rules.check_database(counting().server, settings))
     parameters = connection.get_connection_params()
     parameters.pop("cursor_factory", None)
@@ -160,8 +160,8 @@ def test_a_session_idle_in_a_transaction_that_holds_the_horizon(send: Any, count
         assert horizon is not None
         assert (horizon.pid, horizon.state) == (holder.info.backend_pid, "idle in transaction")
         assert reading.server.idle_in_transaction == 1
-        settings.HORIZON_HELD_AFTER = NONE
-        (condition,) = rules.check_database(reading.server, settings)
+        later = replace(reading.server, horizon=replace(horizon, held=horizon.held + 10 * MINUTE))
+        (condition,) = rules.check_database(later, settings)
         assert condition.alarm == "horizon-held"
         assert str(holder.info.backend_pid) in condition.summary
         assert "alice" not in condition.summary + str(horizon)

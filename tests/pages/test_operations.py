@@ -53,14 +53,14 @@ def dora(counting: Count) -> Client:
 @pytest.mark.slow
 def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client, send: Any, counting: Count) -> None:
     alive()
-    send("hot", "hot")
+    send(*["hot"] * 20)
     pass_time(40 * MINUTE)
     counting()
     late = Condition("queue-late", "strict", Severity.PAGE, "The oldest has waited for 40 min.")
     incidents_store.record([late], checked=["queue-late"], now=database.now(), opens_after={}, closes_after=MINUTE)
     page = unindent(dora.get(PAGE).text)
     assert page.count("op-hot") >= 1
-    assert "2 messages, longest wait 40 min" in page
+    assert "20 messages, longest wait 40 min" in page
     assert "<strong>Hot partition</strong>" in page
     assert 'class="op-chip">late<' in page
     assert "<strong>strict is late</strong>" in page

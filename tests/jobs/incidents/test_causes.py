@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import smtplib
 from datetime import timedelta
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from django.core import mail
 from django.db import OperationalError
 
-from jobs.incidents import notifications, selectors
+from jobs.incidents import monitor, notifications, selectors
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import ALARMS, PAGE, WARN, Condition, condition
 from jobs.incidents.rules import find_cause, group_conditions
@@ -294,11 +295,12 @@ def test_an_unavailable_database_is_reported_without_it_and_explains_what_is_fou
     site: WatchedSite, send: Any, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     send("a")
-    settings.DATABASE_OUTAGE_AFTER = timedelta(0)
     settings.RUNBOOK_COMMANDS = {}  # the embedded Postgres has its own
     with monkeypatch.context() as outage:
         outage.setattr(database, "now", _refuse)
+        outage.setattr(monitor, "datetime", SimpleNamespace(now=lambda zone: site.now))
         for _ in range(3):
+            site.now += MINUTE
             with pytest.raises(OperationalError):
                 site.monitor.run_once()
         assert site.subjects == ["The database is unavailable"]

@@ -50,8 +50,8 @@ def ended_run(age: timedelta, took: timedelta, outcome: str = "ran", reason: str
     )
 
 
-def running(age: timedelta, lock: timedelta = M) -> dict[str, Any]:
-    run = JobRun(scheduled_for=NOW - age, outcome="running", started_at=NOW - age)
+def running(age: timedelta, lock: timedelta = M, done: int | None = None) -> dict[str, Any]:
+    run = JobRun(scheduled_for=NOW - age, outcome="running", started_at=NOW - age, done=done)
     return {"running": run, "lock_expires_at": NOW + lock}
 
 
@@ -90,6 +90,8 @@ WELL = JobFacts(
         (running(12 * M), []),
         (running(13 * M), [("job-slow", "warn", "has taken 13 min so far. It usually takes 4 min")]),
         ({**running(13 * M), "samples": 4}, []),
+        ({**running(13 * M, done=200), "usual_done": 100}, [("job-slow", "warn", "has taken 13 min so far")]),
+        ({**running(13 * M, done=201), "usual_done": 100}, []),  # it has far more to do
         ({**running(50 * S), "usual": S, "last": None}, []),  # below the floor nobody cares
         (
             {"last": ended_run(3 * H, 13 * M)},
@@ -237,7 +239,7 @@ def test_ages_alarm_at_shares_of_what_is_promised(waits: timedelta, alarms: set[
 
 
 def test_one_late_partition_among_idle_ones_alarms_by_itself() -> None:
-    late = partition(2, depth=7, waits=40 * M)
+    late = partition(2, depth=70, waits=40 * M)
     s = of(partition(0), partition(1), late, partition(3))
     assert found_in_queue(s) == {("queue-behind", "s"), ("queue-late", "s"), ("partition-hot", "s, partition 2")}
 

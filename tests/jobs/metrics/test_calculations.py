@@ -1,7 +1,9 @@
 """Latency buckets, drain times, hot partitions, masked statements and the counters of a process."""
 
 import time
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from typing import Any
 
 import pytest
 from hypothesis import given
@@ -80,16 +82,30 @@ def of(*partitions: PartitionMetrics) -> SubscriptionMetrics:
     return SubscriptionMetrics("s", True, 5 * MINUTE, None, partitions)
 
 
-def test_a_hot_partition_is_one_that_waits_or_holds_a_multiple_of_the_middle_one() -> None:
-    idle = [partition(n) for n in range(1, 16)]
-    late, deep = partition(0, depth=3, waits=40 * MINUTE), partition(0, depth=1_000, waits=timedelta(seconds=1))
-    assert of(late, *idle).is_hot(late)
-    assert of(deep, *idle).is_hot(deep)
-    alike = [partition(n, depth=100, waits=40 * MINUTE) for n in range(16)]
-    assert not any(of(*alike).is_hot(p) for p in alike), "all are late: that is no hot partition"
+@pytest.mark.parametrize("count", [2, 4, 16])
+def test_a_hot_partition_has_much_work_and_a_multiple_of_the_middle_one(count: int) -> None:
+    def is_hot(first: PartitionMetrics, **others: Any) -> bool:
+        subscription = of(first, *[partition(n, **others) for n in range(1, count)])
+        assert not any(subscription.is_hot(other) for other in subscription.partitions[1:])
+        return subscription.is_hot(first)
+
+    late, deep = partition(0, depth=30, waits=40 * MINUTE), partition(0, depth=858, waits=timedelta(seconds=1))
+    assert is_hot(late)
+    assert is_hot(deep)
+    assert is_hot(deep, depth=100, waits=MINUTE)
+    assert not is_hot(late, depth=30, waits=40 * MINUTE), "all are late"
+    assert not is_hot(late, depth=29), "one old message, and then a burst over all"
+    assert not is_hot(partition(0, depth=3, waits=40 * MINUTE)), "a few messages share a partition by chance"
+    assert not is_hot(partition(0, depth=90, waits=timedelta(seconds=4))), "it is done in seconds"
+    assert not is_hot(replace(deep, counts=MessageCounts(acked=6_000))), "the last batches of a burst"
     assert not of(late).is_hot(late), "the only one is not hotter than others"
-    little = partition(0, depth=90, waits=timedelta(seconds=4))
-    assert not of(little, *idle).is_hot(little), "what is done in seconds is not hot"
+    assert not replace(of(late, partition(1)), promise=1_440 * MINUTE).is_hot(late), "it has a day"
+
+
+@pytest.mark.parametrize(("earlier", "time"), [(775, 522 / 253 * MINUTE), (522, GROWING), (300, GROWING)])
+def test_a_falling_backlog_has_a_drain_time_while_the_rates_still_hold_its_burst(earlier: int, time: timedelta) -> None:
+    after_burst = replace(partition(0, depth=522), counts=MessageCounts(arrived=858, acked=336))
+    assert replace(after_burst, earlier_backlogs={MINUTE: earlier}).drain_time == time
 
 
 def test_a_subscription_is_as_late_as_its_worst_partition_and_drains_as_slowly() -> None:
