@@ -241,7 +241,12 @@ def test_ages_alarm_at_shares_of_what_is_promised(waits: timedelta, alarms: set[
 def test_one_late_partition_among_idle_ones_alarms_by_itself() -> None:
     late = partition(2, depth=70, waits=40 * M)
     s = of(partition(0), partition(1), late, partition(3))
-    assert found_in_queue(s) == {("queue-behind", "s"), ("queue-late", "s"), ("partition-hot", "s, partition 2")}
+    assert found_in_queue(s) == {
+        ("queue-behind", "s"),
+        ("queue-late", "s"),
+        ("queue-growing", "s"),
+        ("partition-hot", "s, partition 2"),
+    }
 
 
 def flowing(arrived: int, acked: int, depth: int) -> PartitionMetrics:

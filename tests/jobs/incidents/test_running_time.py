@@ -4,6 +4,7 @@ import random
 from dataclasses import replace
 from datetime import timedelta
 
+from jobs import default_settings
 from jobs.conf import settings
 from jobs.incidents import rules
 from jobs.incidents.rules import Downtimes, RunFacts, WaitingDeadLetters
@@ -44,8 +45,8 @@ def test_dead_letters_get_neither_urgent_nor_overdue_nor_expire_during_a_holiday
 def test_no_messages_are_expected_while_the_site_is_off():
     histories = {"prices": ArrivalHistory(NOW - 10 * HOUR, 30 * MINUTE, 100)}
     night = Downtimes([(NOW - 10 * HOUR, NOW)])
-    assert not list(rules.check_arrivals(histories, NOW + HOUR, settings, slot=5 * MINUTE, downtimes=night))
-    assert list(rules.check_arrivals(histories, NOW + 2 * HOUR, settings, slot=5 * MINUTE, downtimes=night))
+    assert not list(rules.check_arrivals(histories, NOW + HOUR, default_settings, slot=5 * MINUTE, downtimes=night))
+    assert list(rules.check_arrivals(histories, NOW + 2 * HOUR, default_settings, slot=5 * MINUTE, downtimes=night))
 
 
 def test_a_run_during_which_the_computer_slept_is_neither_slow_nor_stuck():
