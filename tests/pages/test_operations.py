@@ -70,15 +70,15 @@ def states(client: Client) -> list[tuple[str, str]]:
 @pytest.mark.slow
 def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client, send: Any, counting: Count) -> None:
     alive()
-    send("hot", "hot")
+    send(*["hot"] * 20)
     pass_time(40 * MINUTE)
     hot = counting().subscription("strict").worst_partition
     late = Condition("queue-late", "strict", Severity.PAGE, "The oldest has waited for 40 min.")
     incidents_store.record([late], checked=["queue-late"], now=database.now(), opens_after={}, closes_after=MINUTE)
     page = unindent(dora.get(PAGE).text)
     assert page.count("op-hot") >= 1
-    assert "2 messages, longest wait 40 min" in page
-    assert f"<strong>Partition {hot.part} is hot</strong>: 2 messages" in unfolded(dora)
+    assert "20 messages, longest wait 40 min" in page
+    assert f"<strong>Partition {hot.part} is hot</strong>: 20 messages" in unfolded(dora)
     assert 'class="op-chip">late<' in page
     assert "<strong>strict is late</strong>" in page
     assert "/admin/jobs/subscription/runbooks/queue-behind/" in page
