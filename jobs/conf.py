@@ -46,7 +46,7 @@ def is_for_the_queue(name: str, value: object) -> bool:
 
 
 def _may_be_a_module(path: str) -> bool:
-    """Looks only for the top package, since it is too early to import that."""
+    """Returns whether the top package of a dotted path exists. It is too early to import anything."""
     package = path.partition(".")[0]
     return package in sys.modules or (package.isidentifier() and find_spec(package) is not None)
 

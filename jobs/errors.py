@@ -9,7 +9,7 @@ class TransientError(Exception):
     """The same input may succeed later.
 
     `retry_after`: the shortest wait in seconds that the other side asked for. `may_have_happened`: the other service
-    had the whole request and its answer is unknown, so an effect outside our Postgres may have happened.
+    had the whole request and its answer is unknown, so an external side effect may have happened.
     """
 
     retry_after: float = 0.0  # also for subclasses that do not call this constructor
@@ -24,7 +24,7 @@ class TransientError(Exception):
 class AwayError(TransientError):
     """The other service is unavailable or refuses our credentials.
 
-    The message is not charged with a receive until we have tried it for settings.OUTAGE_RETRY_PERIOD. The failure
+    The message uses no attempt until we have tried it for settings.OUTAGE_RETRY_PERIOD. The failure
     counts for the circuit breaker, unless only this message's destination is unavailable (`whole` is false).
     """
 
@@ -48,19 +48,19 @@ class RejectedError(AwayError):
 
 
 class ThrottledError(TransientError):
-    """The other service asks for a short pause. No receive is charged, and no circuit breaker counts it."""
+    """The other service asks for a short pause. It uses no attempt, and no circuit breaker counts it."""
 
 
 class PostponedError(TransientError):
-    """A task may not begin yet. It waits a moment, and neither a receive nor a failure is counted."""
+    """A task may not begin yet. It waits a moment, and neither an attempt nor a failure is counted."""
 
 
 class OlderCodeError(TransientError):
-    """This worker's code lacks the task. No receive is charged until we have tried for settings.OUTAGE_RETRY_PERIOD."""
+    """This worker's code lacks the task. It uses no attempt until we have tried for settings.OUTAGE_RETRY_PERIOD."""
 
 
 class NoConnectionError(TransientError):
-    """A database refused a connection before a task or side effect began. It is charged like OlderCodeError."""
+    """A database refused a connection before a task or side effect began. It is counted like OlderCodeError."""
 
 
 class NotAttemptedError(Exception):
@@ -100,7 +100,7 @@ class LockLostError(Exception):
 
 
 class StoppedError(Exception):
-    """The process should stop. A scheduled run ends between two chunks and is tried again without being charged."""
+    """The process should stop. A scheduled run ends between two chunks and is tried again without using an attempt."""
 
 
 class TimeLimitError(Exception):

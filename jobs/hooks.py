@@ -39,7 +39,10 @@ def load_declaration(setting: str, attribute: str, default: Any) -> Any:
 
 @Callback
 def database_disk_is_full() -> bool:
-    """Asked when the database does not answer. A project that can measure the disk connects its own function."""
+    """Returns False, unless a project that can measure the disk connects its own function.
+
+    It is asked when the database does not answer.
+    """
     return False
 
 

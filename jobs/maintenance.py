@@ -75,7 +75,7 @@ WAIT_SECONDS = 0.5  # between two looks at the running effects
 def repartition(*, name: str, partitions: int, on_wait: Callable[[int], None] = lambda running: None) -> int:
     """Changes the number of partitions while the system runs, and keeps the order of every key.
 
-    If effects outside Postgres are running, it pauses the subscription until they have ended, and calls `on_wait` with
+    If external side effects are running, it pauses the subscription until they have ended, and calls `on_wait` with
     their number. Then publishers and workers wait while the waiting deliveries move. Returns how many deliveries
     moved. Raises ValueError.
     """

@@ -1,4 +1,4 @@
-"""Publishes messages in the transaction that writes the change they announce.
+"""Publishes messages in the transaction that writes the change they announce: the transactional outbox.
 
 Guarantee: the change, its messages and their deliveries are committed together or not at all. To keep the order within
 a key, lock that entity's row before you publish. Subscribers are found in jobs_subscription.
@@ -21,6 +21,20 @@ from jobs.messages import NOT_INHERITED, NewMessage, dumps
 from jobs.queue import notifications, routing
 
 log = structlog.get_logger(__name__)
+
+
+def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) -> list[str]:
+    """Publishes messages in the order given and returns their event ids.
+
+    With a delay they become available later. In an ordered subscription later messages of their keys wait for them.
+    Raises NotInTransactionError outside `transaction.atomic()`.
+    """
+    if not in_transaction():
+        raise NotInTransactionError("Call publish() in the transaction that writes the change")
+    if messages:
+        write_messages(INSERT_MESSAGES, {}, messages, delay)
+    return [message.event_id for message in messages]
+
 
 # The parts of a WITH that write messages, and one delivery of each for every subscription of its type. `writer` gives
 # the transaction its id before any message id is drawn. Otherwise a worker could take a higher id first, in the belief
@@ -60,19 +74,6 @@ class Write(NamedTuple):
 
     sql: str
     parameters: Mapping[str, Any]
-
-
-def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) -> list[str]:
-    """Publishes messages in the order given and returns their event ids.
-
-    With a delay they become available later. In an ordered subscription later messages of their keys wait for them.
-    Raises NotInTransactionError outside `transaction.atomic()`.
-    """
-    if not in_transaction():
-        raise NotInTransactionError("Call publish() in the transaction that writes the change")
-    if messages:
-        write_messages(INSERT_MESSAGES, {}, messages, delay)
-    return [message.event_id for message in messages]
 
 
 def publish_with(writes: Sequence[Write], messages: Sequence[NewMessage]) -> None:

@@ -14,7 +14,7 @@ from jobs.conf import settings
 from jobs.hooks import load_declaration
 from jobs.messages import OWN_MAX_ATTEMPTS, OWN_RETRY_BACKOFF, Message, is_command
 
-MOST_RECEIVES = 1_000
+MOST_ATTEMPTS = 1_000
 
 # Applies the effects of a batch, in the transaction that also acknowledges its messages.
 Apply = Callable[[Sequence[Message]], None]
@@ -35,7 +35,7 @@ def _nothing(_: object) -> None:
 
 @dataclass(frozen=True)
 class External:
-    """A handler whose effect is outside our Postgres. No transaction is open while it happens.
+    """A handler with an external side effect. No transaction is open while it happens.
 
     `External(send)` calls one function with each message. That is `perform`; the other parts are optional.
 
@@ -60,7 +60,7 @@ class External:
     # How many effects may start per second, over all workers and subscriptions with this breaker. None: no limit.
     per_second: float | None = None
     on_failure: OnFailure | None = None
-    # Whether it is safe to repeat an effect. If so, a stopping worker gives back one whose result it cannot record.
+    # Whether it is safe to repeat an effect. If so, a stopping worker requeues one whose result it cannot record.
     may_repeat: bool = False
 
     def __post_init__(self) -> None:
@@ -82,12 +82,12 @@ class Route:
     `salt`: spreads each key over so many, as the last remedy for a hot key. Use it only for effects that may be applied
     in any order, such as sums.
     `promise`: an alarm opens when a message waits longer than this. None: settings.ALERT_PROMISE.
-    `long_running`: the time for which an outside effect runs does not count as waiting, for that alarm.
+    `long_running`: the time for which an external side effect runs does not count as waiting, for that alarm.
     `check`: raises PermanentError for a message that the handler would always refuse, and changes nothing. It picks the
     poison messages out of a batch that has failed, and is called before a dead letter is redriven.
     `max_receives`, `retry_backoff`: replace settings.MAX_RECEIVES and settings.RETRY_BACKOFF_BASE for this route.
     `after_failure`: is called with the message, the error and whether it is now a dead letter, in the transaction that
-    puts it back or dead-letters it.
+    requeues or dead-letters it.
     `has_priorities`: is for the routes of tasks, the only messages that have one.
     `drains_last`: `run_worker --until-empty` and `run_pending` take it only when the others have nothing left. It is
     for a handler that would otherwise postpone its work until they have caught up.
@@ -114,7 +114,7 @@ class Route:
         object.__setattr__(self, "message_types", (types,) if isinstance(types, str) else tuple(types))
 
     @property
-    def receive_limit(self) -> int:
+    def attempt_limit(self) -> int:
         return int(settings.MAX_RECEIVES if self.max_receives is None else self.max_receives)
 
     @property
@@ -123,15 +123,15 @@ class Route:
             (settings.RETRY_BACKOFF_BASE if self.retry_backoff is None else self.retry_backoff).total_seconds()
         )
 
-    def receive_limit_of(self, message: Message) -> int:
-        return int(message.attributes.get(OWN_MAX_ATTEMPTS, self.receive_limit))
+    def attempt_limit_of(self, message: Message) -> int:
+        return int(message.attributes.get(OWN_MAX_ATTEMPTS, self.attempt_limit))
 
     def backoff_seconds_of(self, message: Message) -> float:
         return float(message.attributes.get(OWN_RETRY_BACKOFF, self.backoff_seconds))
 
     def is_beyond_limit(self, message: Message) -> bool:
-        """Returns whether crashes have used up a message's receives. A failure would have dead-lettered it."""
-        return message.receive_count > 1 and message.receive_count > self.receive_limit_of(message)
+        """Returns whether crashes have used up a message's attempts. Any other failure would have dead-lettered it."""
+        return message.receive_count > 1 and message.receive_count > self.attempt_limit_of(message)
 
 
 def declared_routes() -> list[Route]:

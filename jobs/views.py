@@ -16,7 +16,10 @@ from jobs.lib import database
 @login_not_required
 @transaction.non_atomic_requests
 def metrics(request: HttpRequest) -> HttpResponse:
-    """Returns the metrics to clients that send METRICS_TOKEN as a bearer token. Without that setting, to nobody."""
+    """Returns the metrics to clients that send METRICS_TOKEN as a bearer token.
+
+    Without that setting, nobody gets them.
+    """
     if not settings.METRICS_TOKEN:
         return HttpResponse(status=404)
     scheme, _, token = request.headers.get("Authorization", "").partition(" ")

@@ -1,6 +1,8 @@
-"""Takes each price through cover, decide and report (the alert-matching subscription). Handles whole batches.
+"""Matches new prices with users' alerts, a batch at a time (the alert-matching subscription).
 
-Decisions, notifications and commands commit together with the acknowledgement.
+It finds the alerts that cover each wine (cover/), decides which of them have news (decide/), and publishes the commands
+that send it through the outbox (report/). Decisions, notifications and commands commit together with the
+acknowledgement.
 """
 
 from __future__ import annotations

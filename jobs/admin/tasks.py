@@ -221,7 +221,7 @@ def _read_filter(request: HttpRequest) -> TaskFilter | None:
 
 
 def _filter_of(tasks: Sequence[ListedTask]) -> TaskFilter | None:
-    """Returns None without tasks, since an empty filter would match all."""
+    """Returns a filter for these tasks. Returns None without tasks, since an empty filter would match all."""
     return TaskFilter(ids=tuple(task.event_id for task in tasks)) if tasks else None
 
 

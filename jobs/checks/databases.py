@@ -47,7 +47,7 @@ def check_database_options(**_: Any) -> Iterable[CheckMessage]:
 
 @register(Tags.database)
 def check_server_isolation(databases: Sequence[str] | None, **_: Any) -> Iterable[CheckMessage]:
-    """Runs with `migrate` and `check --database default`."""
+    """Checks that the default isolation level is read committed. Runs with `migrate` and `check --database default`."""
     if DEFAULT_DB_ALIAS in (databases or ()) and is_postgres():
         level = fetch_value("SHOW default_transaction_isolation")
         if level != "read committed":

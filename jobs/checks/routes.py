@@ -10,7 +10,7 @@ from django.db import DEFAULT_DB_ALIAS, connection
 from jobs.conf import settings
 from jobs.messages import is_command
 from jobs.models import Subscription
-from jobs.subscriptions import MOST_RECEIVES, External, declared_routes
+from jobs.subscriptions import MOST_ATTEMPTS, External, declared_routes
 from jobs.worker.handler_calls import only_returns_its_work
 from jobs.worker.retries import longest_backoff
 
@@ -28,12 +28,12 @@ def check_handler_time_limit(**_: Any) -> Iterable[CheckMessage]:
 @register()
 def check_retention(**_: Any) -> Iterable[CheckMessage]:
     routes = declared_routes()
-    retries = {(route.receive_limit, route.backoff_seconds) for route in routes}
+    retries = {(route.attempt_limit, route.backoff_seconds) for route in routes}
     retries.add((settings.MAX_RECEIVES, settings.RETRY_BACKOFF_BASE.total_seconds()))
     longest = max(
-        receives * settings.VISIBILITY_TIMEOUT.total_seconds()
-        + sum(longest_backoff(n, base=base) for n in range(1, min(receives, MOST_RECEIVES)))
-        for receives, base in retries
+        attempts * settings.VISIBILITY_TIMEOUT.total_seconds()
+        + sum(longest_backoff(n, base=base) for n in range(1, min(attempts, MOST_ATTEMPTS)))
+        for attempts, base in retries
     )
     if settings.LEDGER_RETENTION.total_seconds() <= longest:
         yield Error(
@@ -81,9 +81,9 @@ def check_routes(**_: Any) -> Iterable[CheckMessage]:
             )
         if not 1 <= route.partitions <= 1024 or not 1 <= route.batch <= 10_000:
             yield Error(f"{route.name!r}: partitions must be 1 to 1,024 and batch 1 to 10,000.", id="jobs.E008")
-        if not 1 <= route.receive_limit <= MOST_RECEIVES or route.backoff_seconds < 0:
+        if not 1 <= route.attempt_limit <= MOST_ATTEMPTS or route.backoff_seconds < 0:
             yield Error(
-                f"{route.name!r}: max_receives must be 1 to {MOST_RECEIVES:,}, and retry_backoff must not be negative.",
+                f"{route.name!r}: max_receives must be 1 to {MOST_ATTEMPTS:,}, and retry_backoff must not be negative.",
                 id="jobs.E022",
             )
         parts = vars(route.handler) if isinstance(route.handler, External) else {"handler": route.handler}

@@ -33,7 +33,7 @@ def _check_plain_setting(name: str, value: object, kind: str) -> Iterable[CheckM
 
 
 def _may_be_a_mistyped_module(name: str, value: object) -> bool:
-    """A value without a dot, such as "weekdays", is taken to be the project's own."""
+    """Returns whether a value looks like a wrong path of a module. One without a dot is the project's own."""
     return name in MODULES and "." in str(value) and not is_for_the_queue(name, value)
 
 

@@ -245,7 +245,7 @@ def _check_route(dead_letter: DeadLetterMessage, message: Message, check_unknown
 
 
 def _check_unknown(subscription: str, message_type: str) -> MessageCheck:
-    """Checks a message that our code does not know. The database says whether newer code does."""
+    """Checks a message that our code does not know. The database says whether newer code knows it."""
     message_types = Subscription.objects.filter(name=subscription).values_list("message_types", flat=True).first()
     if message_types is None:
         return MessageCheck(f"the subscription {subscription} no longer exists")

@@ -24,6 +24,9 @@ def ledger_start(now: datetime) -> datetime:
 
 
 def _start(now: datetime, retention: timedelta) -> datetime:
-    """Downtimes keep nothing for longer than the message log, without which a message cannot be sent again."""
+    """Returns when a retention period that ends now began, without counting downtimes.
+
+    Downtimes never extend it beyond the message log, without which a message cannot be sent again.
+    """
     earliest = now - max(retention, settings.MESSAGE_RETENTION)
     return max(read_downtimes().before(now, retention), earliest)

@@ -144,7 +144,8 @@ def normalize_reason(reason: str) -> str:
 
 
 def fingerprint(subscription: str, message_type: str, error_class: str, reason: str, task: str = "") -> str:
-    """Returns 16 hexadecimal digits. Among a million kinds, a collision has a chance of one in forty million."""
+    """Returns 16 hexadecimal digits that name a kind of failure."""
+    # Among a million kinds, a collision has a chance of one in forty million.
     kind = "\x1f".join((subscription, message_type, error_class, normalize_reason(reason)))
     if task:
         kind += f"\x1f{task}"

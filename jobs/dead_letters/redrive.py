@@ -1,5 +1,8 @@
 """Runs redrives: sends dead letters back to their subscriptions at a limited rate, and stops if they fail again.
 
+An operator starts a redrive in the admin or with `manage.py dead_letters`, which publishes the command `run_redrive`.
+Its handler repeats `step`: settle the dead letters that were sent, then send the next batch, wait, stop or finish.
+
 Guarantee: a step is one transaction that holds the redrive's row lock. However often its command is delivered, a dead
 letter is sent once, and deliveries, outcomes and counts agree. The subscription `dead-letter-redrive` calls `prepare`,
 `perform` and `record`, as for any External route.
@@ -39,41 +42,6 @@ class RedriveTurn:
     delay: timedelta = timedelta(0)
 
 
-def command(redrive_id: int) -> NewMessage:
-    return NewMessage(RUN_REDRIVE, f"redrive:{redrive_id}", {"redrive_id": redrive_id})
-
-
-def check(message: Message) -> None:
-    """Raises PermanentError for a command that names no redrive."""
-    message.number("redrive_id")
-
-
-def prepare(messages: Sequence[Message]) -> list[int | None]:
-    """Returns the redrives' ids, or None for those that have ended."""
-    ids = [message.number("redrive_id") for message in messages]
-    running = set(Redrive.objects.filter(pk__in=ids, ended_at=None).values_list("pk", flat=True))
-    return [id_ if id_ in running else None for id_ in ids]
-
-
-def perform(redrive_id: int) -> RedriveTurn:
-    """Runs steps for up to REDRIVE_TURN. Called in a thread, which has its own database connection."""
-    deadline = time.monotonic() + settings.REDRIVE_TURN.total_seconds()
-    try:
-        while True:
-            turn = step(redrive_id)
-            if not turn.more or turn.delay or time.monotonic() > deadline:
-                return turn
-    finally:
-        connection.close()
-
-
-def record(pairs: Sequence[tuple[Message, RedriveTurn | None]]) -> None:
-    """Publishes the next command of each redrive that has not ended."""
-    for message, turn in pairs:
-        if turn is not None and turn.more:
-            publish([command(message.body["redrive_id"])], delay=turn.delay)
-
-
 def step(redrive_id: int) -> RedriveTurn:
     """Settles sent dead letters, then sends the next batch, waits, stops or finishes. Skips a locked redrive."""
     with transaction.atomic():
@@ -110,6 +78,41 @@ def step(redrive_id: int) -> RedriveTurn:
     return RedriveTurn(run.ended_at is None, POLL_INTERVAL if isinstance(action, Wait) else timedelta(0))
 
 
+def command(redrive_id: int) -> NewMessage:
+    return NewMessage(RUN_REDRIVE, f"redrive:{redrive_id}", {"redrive_id": redrive_id})
+
+
+def check(message: Message) -> None:
+    """Raises PermanentError for a command that names no redrive."""
+    message.number("redrive_id")
+
+
+def prepare(messages: Sequence[Message]) -> list[int | None]:
+    """Returns the redrives' ids, or None for those that have ended."""
+    ids = [message.number("redrive_id") for message in messages]
+    running = set(Redrive.objects.filter(pk__in=ids, ended_at=None).values_list("pk", flat=True))
+    return [id_ if id_ in running else None for id_ in ids]
+
+
+def perform(redrive_id: int) -> RedriveTurn:
+    """Runs steps for up to REDRIVE_TURN. Called in a thread, which has its own database connection."""
+    deadline = time.monotonic() + settings.REDRIVE_TURN.total_seconds()
+    try:
+        while True:
+            turn = step(redrive_id)
+            if not turn.more or turn.delay or time.monotonic() > deadline:
+                return turn
+    finally:
+        connection.close()
+
+
+def record(pairs: Sequence[tuple[Message, RedriveTurn | None]]) -> None:
+    """Publishes the next command of each redrive that has not ended."""
+    for message, turn in pairs:
+        if turn is not None and turn.more:
+            publish([command(message.body["redrive_id"])], delay=turn.delay)
+
+
 def _send(run: Redrive, count: int) -> int:
     """Sends the next dead letters, except those that the current code would refuse or that the ledger has as applied.
 
@@ -143,7 +146,7 @@ def _send(run: Redrive, count: int) -> int:
 
 
 def _retake(dead_letter: DeadLetterMessage) -> str:
-    """Processes the raw body of a dead letter that was never published. Returns why it cannot, or ""."""
+    """Processes the raw body of a dead letter that was never published. Returns why that failed, or ""."""
     try:
         with transaction.atomic():
             load_dead_letter_hooks().retake(dead_letter, database.now())

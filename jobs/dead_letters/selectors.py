@@ -91,7 +91,7 @@ def _format_json(value: Any) -> str:
 
 
 def _mask_fields(fields: Iterable[FieldDifference], masked_body: str) -> list[FieldDifference]:
-    """Takes the values from the masked body, because masking finds secrets by the names of their fields."""
+    """Returns the fields with their values from the masked body, since masking finds secrets by their names."""
     try:
         body = json.loads(masked_body, parse_float=Decimal)
     except ValueError:

@@ -22,7 +22,7 @@ class Downtimes:
 
     @property
     def back_at(self) -> datetime | None:
-        """Returns when the last one ended."""
+        """Returns when the last downtime ended."""
         return self.periods[-1][1] if self.periods else None
 
     def between(self, since: datetime, until: datetime) -> list[Period]:
@@ -37,7 +37,7 @@ class Downtimes:
         return until - since - self.time_off(since, until)
 
     def after(self, since: datetime, running_time: timedelta) -> datetime:
-        """Returns when the site has run for so long since a time, if it stays on from now."""
+        """Returns the time `running_time` after `since`, without counting downtimes."""
         until = since + running_time
         for start, end in self.periods:
             if start < until and end > since:
@@ -45,7 +45,7 @@ class Downtimes:
         return until
 
     def before(self, until: datetime, running_time: timedelta) -> datetime:
-        """Returns since when the site has run for so long at a time. Use it instead of `now - limit`."""
+        """Returns the time `running_time` before `until`, without counting downtimes. Use it for `now - limit`."""
         since = until - running_time
         for start, end in reversed(self.periods):
             if start < until and end > since:

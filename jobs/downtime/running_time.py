@@ -41,7 +41,7 @@ def read_downtimes() -> Downtimes:
 
 
 def read_downtimes_of_subscription(name: str) -> Downtimes:
-    """Adds the periods in which an alarm said that no worker took the subscription's messages."""
+    """Returns the site's downtimes, and the periods in which an alarm said that no worker served the subscription."""
     is_stopped = Q(alarm="no-worker") | Q(alarm__in=["subscription-unserved", "subscription-suspended"], subject=name)
     stops = Incident.objects.filter(is_stopped).values_list("since", "last_true_at")
     return Downtimes([*read_downtimes().periods, *stops])

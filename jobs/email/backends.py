@@ -164,7 +164,7 @@ class SmtpBackend(smtp.EmailBackend):
             sock.settimeout(seconds or self.timeout)
 
     def _close_connection(self, connection: smtplib.SMTP) -> None:
-        """Ignores errors, since the server has accepted or refused the email before."""
+        """Closes a connection and ignores errors, since the server has already accepted or refused the email."""
         with suppress(Exception):
             connection.quit()
         connection.close()

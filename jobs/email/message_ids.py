@@ -7,7 +7,7 @@ from jobs.conf import settings
 
 
 def stable_message_id(name: str) -> str:
-    """Returns `<name@domain>`. The name must be the same on every attempt, so that a mailbox shows one email."""
+    """Returns the Message-ID `<name@domain>`. With the same name on every attempt, a mailbox shows one email."""
     return f"<{name}@{_domain(settings.MAIL_FROM)}>"
 
 

@@ -46,7 +46,7 @@ def deliver(email: EmailMessage) -> str:
 
 
 def send_email(email: EmailMessage) -> bool:
-    """Returns True when the provider has accepted the email. Raises the error that its answer means."""
+    """Sends an email and returns True when the provider has accepted it. Raises the error that its answer means."""
     connection, began_at = _open_connection(), time.monotonic()
     try:
         with tracing.client_span("hand over mail"):

@@ -44,7 +44,7 @@ class DueChecks:
 
 
 def _read_alarms_with_incidents() -> set[str] | None:
-    """Returns None if the incidents cannot be read in time."""
+    """Returns the alarms that have an unclosed incident, or None if those cannot be read in time."""
     unclosed = Incident.objects.filter(closed_at=None).values_list("alarm", flat=True)
     alarms: set[str] = set()
     is_read = finishes_in_time("read incidents", lambda: alarms.update(unclosed), limit=settings.MONITORING_TIME_LIMIT)

@@ -99,7 +99,10 @@ class DatabaseOutage:
         return self._saw_full_disk or database_disk_is_full()
 
     def save(self, now: datetime) -> None:
-        """Adds the incident if people were notified. Call it before anything else is checked, which it explains."""
+        """Adds the incident if people were notified.
+
+        Call it before any other check, since it explains what those find.
+        """
         if self._reported:
             incidents_store.add_outage(self._reported, now=now)
 

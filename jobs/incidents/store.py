@@ -103,8 +103,9 @@ class _Evaluation:
         return root
 
     def _find_cause(self, condition: Condition) -> Incident | None:
-        """A downtime explains nothing that people know of already, or they would be notified of it anew afterwards."""
+        """Returns the incident that explains a condition, if there is one."""
         others = list(self._incidents.values())
+        # A downtime explains nothing that people know of already, or they would be notified of it anew afterwards.
         if self._is_reported(self._incidents[condition.alarm, condition.subject]):
             others = [other for other in others if other.alarm != SITE_WAS_OFF]
         return find_cause(condition, others, all_alarms())

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 def gc_disabled() -> Iterator[None]:
     """Turns the garbage collector off for a limited amount of work that creates very many small objects.
 
-    All threads wait while it goes through them. Threads that do this at once leave the collector as it was.
+    All threads would wait while it scans them. Threads that do this at once leave the collector as it was.
     """
     collects = gc.isenabled()
     gc.disable()

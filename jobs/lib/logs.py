@@ -13,7 +13,10 @@ _FIELDS = structlog.processors.LogfmtRenderer(bool_as_flag=False)
 
 
 def use_standard_logging() -> None:
-    """Does nothing if the project has configured structlog. Its own structlog loggers print as before."""
+    """Sends our log lines through Python's `logging`, unless the project has configured structlog.
+
+    The project's own structlog loggers print as before.
+    """
     if structlog.is_configured():
         return
     usual = structlog.get_config()

@@ -17,7 +17,7 @@ _PASSWORD_IN_URL = re.compile(r"(://[^\s/:@]*:)[^\s/@]+(?=@)")
 
 
 def is_secret_name(name: str) -> bool:
-    """Follows `hidden_settings` of the project's DEFAULT_EXCEPTION_REPORTER_FILTER."""
+    """Returns whether a name matches `hidden_settings` of the project's DEFAULT_EXCEPTION_REPORTER_FILTER."""
     reporter_filter = get_default_exception_reporter_filter()
     return bool(getattr(reporter_filter, "hidden_settings", SafeExceptionReporterFilter.hidden_settings).search(name))
 

@@ -10,7 +10,7 @@ import certifi
 def trusting_context() -> ssl.SSLContext:
     """Returns a context that trusts the system's authorities and Mozilla's, since a Python may know none of its own.
 
-    python.org's installer for macOS leaves it that way.
+    The Python from python.org for macOS knows none.
     """
     context = ssl.create_default_context()
     context.load_verify_locations(certifi.where())

@@ -18,7 +18,7 @@ def time_argument(text: str) -> datetime:
 
 
 def report_errors_in_one_line(*parsers: ArgumentParser) -> None:
-    """Argparse would print all options first."""
+    """Makes the parsers report an error in one line, without the list of options that argparse prints first."""
     for parser in parsers:
         parser.error = partial(_report_error, parser)  # type: ignore[method-assign]
 

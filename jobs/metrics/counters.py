@@ -155,7 +155,7 @@ class WorkerCounters:
 
 
 def _count_tasks(messages: Sequence[Message]) -> Counter[str]:
-    """Counts the messages of one subscription by the name of their task. It has either only tasks or none."""
+    """Counts the messages of one subscription by the name of their task. A subscription has only tasks, or none."""
     if not messages or not is_task(messages[0].type):
         return Counter()
     return Counter(task_name(message.type, message.body)[:200] for message in messages)

@@ -104,7 +104,7 @@ def read_server() -> Server:
 
 
 def _fetch(sql: str, *params: object) -> list[tuple[Any, ...]]:
-    """Keeps the plan, since planning these views takes longer than reading them."""
+    """Returns a query's rows and keeps its plan, since planning these views takes longer than reading them."""
     return list(run(sql, params).fetchall())
 
 

@@ -23,7 +23,7 @@ from jobs.queue.markers import IN_FLIGHT
 from jobs.subscriptions import load_routes
 
 # Counts every partition, the empty ones too. `due` is when the longest-waiting delivery became ready: when it was
-# published, or at the end of its delay. That end is known until the first receive; a delivery that was first received
+# published, or at the end of its delay. That end is known until the first attempt; a delivery that was first received
 # later than promised counts as delayed until then (a channel's next try, hours ahead). `oldest` is from publication.
 # A task waits only from the time for which it was last queued, so its backoff is no wait. That of any other message is,
 # since it holds up an email or its key. In the subscriptions `long_running`, a delivery does not wait while its effect
@@ -163,7 +163,7 @@ def _count_if_due(name: str, count: Callable[[], None]) -> bool:
 
 
 def _is_due() -> bool:
-    """Returns False while another process counts, and soon after a slow count."""
+    """Returns whether to count now: not while another process counts, nor soon after a slow count."""
     if not database.fetch_value(f"SELECT pg_try_advisory_xact_lock(%s # {SCHEMA_KEY})", [SAMPLER_LOCK]):
         return False
     too_soon = "SELECT 1 FROM jobs_sampler WHERE clock_timestamp() - counted_at < took / %s::float8"

@@ -118,7 +118,7 @@ class MetricsReporter(threading.Thread):
         self.join(timeout=settings.MONITOR_TIMEOUT.total_seconds())
 
     def send_heartbeat(self) -> None:
-        """Uses the connection of the calling thread."""
+        """Records a heartbeat, on the connection of the calling thread."""
         registry.record_heartbeat(KIND, process_name(), self._get_current_work(), self._number)
 
     def _report(self) -> None:

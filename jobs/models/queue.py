@@ -119,7 +119,7 @@ class Delivery(models.Model):
     """A message in the queue of a subscription.
 
     available  `visible_at` has passed
-    in-flight  deleted in an open transaction; for effects outside Postgres: leased, with `visible_at` in the future
+    in-flight  deleted in an open transaction; for external side effects: leased, with `visible_at` in the future
     waiting    for a retry or a delay: not leased, with `visible_at` in the future
     suspect    leased, but `visible_at` has passed: its worker died
 
@@ -151,7 +151,7 @@ class Delivery(models.Model):
 
 
 class PastDelivery(models.Model):
-    """A finished delivery that was received more than once, or suppressed because the ledger had its event already.
+    """A finished delivery that took more than one attempt, or suppressed because the ledger had its event already.
 
     Kept as long as the ledger, for the history of the event.
     """

@@ -24,7 +24,7 @@ LEAD_ELSEWHERE = (type, ModuleType, FunctionType, FrameType, logging.Logger)  # 
 
 
 def threads() -> list[threading.Thread]:
-    """Returns the threads of these libraries. Some have no name, so their function tells."""
+    """Returns the threads of these libraries. Some have no name, and are recognised by their function."""
     return [thread for thread in threading.enumerate() if _module_of(thread).startswith(LIBRARIES)]
 
 
@@ -35,7 +35,7 @@ def sockets() -> set[int]:
 
 
 def detach_from_parent() -> None:
-    """Call it in a new fork. Its exporters then connect for themselves, and send nothing of the parent's."""
+    """Makes the exporters of a new fork connect for themselves, and send nothing of the parent's."""
     metrics = sys.modules.get("opentelemetry.sdk.metrics.export")
     for part in _parts():
         if issubclass(type(part), HTTPConnection) and part.sock:

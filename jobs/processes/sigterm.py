@@ -38,7 +38,7 @@ def note() -> None:
 
 
 def watch_programs() -> None:
-    """Takes all programs of this process for those of the task that begins now."""
+    """Starts to watch the programs that this process runs, as those of the task that begins now."""
     _Seen.signal_at, _Seen.had_programs = None, False
     _Seen.usage_before = resource.getrusage(resource.RUSAGE_CHILDREN)
 
@@ -70,7 +70,10 @@ def _with_causes(error: BaseException) -> Iterator[BaseException]:
 
 
 def _has_reached_watched_program() -> bool:
-    """Covers programs that catch the signal and choose their exit code, and libraries that raise their own errors."""
+    """Returns whether SIGTERM has reached a program of the watched task.
+
+    This covers programs that catch the signal and choose their exit code, and libraries that raise their own errors.
+    """
     if _Seen.usage_before is None:
         return False
     has_used_programs = _has_programs() or resource.getrusage(resource.RUSAGE_CHILDREN) != _Seen.usage_before

@@ -38,7 +38,7 @@ log = structlog.get_logger(__name__)
 
 POLL_SECONDS = 0.02
 STOP_SIGNALS = {signal.SIGTERM, signal.SIGINT, getattr(signal, "SIGQUIT", signal.SIGTERM)}  # Windows lacks SIGQUIT
-# Tells a stopping worker to give its messages back now. Programs without a handler for it ignore it.
+# Tells a stopping worker to requeue its messages now. Programs without a handler for it ignore it.
 HURRY_SIGNAL = getattr(signal, "SIGURG", signal.SIGINT)
 
 # What a process does. It gets the file descriptors that were passed to it, and returns the exit code.
@@ -53,7 +53,7 @@ def require_unix() -> None:
 
 
 def set_up_processes(set_up: Callable[[], object]) -> None:
-    """Calls a function that changes this process, and again in each fresh one below it. A fork has the change."""
+    """Calls a function that changes this process, and again in each fresh one below it. A fork inherits the change."""
     set_up()
     _set_ups.append(pickle.dumps(set_up))
 
@@ -114,7 +114,7 @@ class Subprocess:
 
 
 def _run(name: str, work: Work, files: tuple[int, ...], own_session: bool) -> NoReturn:
-    """Is the life of a new process. It never returns, since a fork would go on with the code of its parent."""
+    """Runs the work of a new process and exits, since a fork would otherwise go on with the code of its parent."""
     code = 1
     try:
         if own_session:

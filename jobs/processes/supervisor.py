@@ -135,7 +135,8 @@ class Supervisor:
                 return readable
 
     def _liveness(self) -> Liveness:
-        """Only the worker counts: the scheduler and the monitor are silent while they wait for the database."""
+        """Returns whether the worker is alive."""
+        # The scheduler and the monitor do not count: they are silent while they wait for the database.
         if self._is_stopping:
             return Liveness(True, "is stopping")
         return next(child.liveness() for child in self._children if child.program.name == WORKER)

@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 # The deliveries of a worker that died are suspects, and are handled one at a time. After one crash, most of them are
 # harmless, so any worker handles them (SHARED). After two, they get a process of their own (ISOLATED), so that further
-# crashes are charged to the right message. The values are the most crashes that each mode allows.
+# crashes count against the right message. The values are the most crashes that each mode allows.
 SHARED, ISOLATED = 1, 32_767
 # Tells database servers apart. A pooler can lead to another one without ending our connection.
 SERVER = "extract(epoch FROM pg_postmaster_start_time()) || current_database()"

@@ -1,6 +1,6 @@
 """Keeps deliveries that wait for their time out of the way of claims, however many there are.
 
-A delivery that is published with a delay, or put back with one, is `delayed`. Claims read an index without those. A
+A delivery that is published with a delay, or requeued with one, is `delayed`. Claims read an index without those. A
 poll finds the delayed ones that are due in an index by time, and releases them. They keep their ids, and so their
 order. `visible_at` still decides what is due, because a leased delivery waits without being `delayed`.
 """
@@ -80,7 +80,7 @@ UPDATE jobs_delivery d SET visible_at = own_time FROM follower WHERE d.ctid = pl
 
 
 def release_followers(partition: Partition, keys: Sequence[str]) -> None:
-    """Gives the tasks of these keys their own time back. Lock the partition first.
+    """Resets the tasks of these keys to their own due time. Lock the partition first.
 
     Batches give a task behind a long delay the end of that delay, and do so again if it is still behind one.
     """

@@ -1,4 +1,4 @@
-"""Claims messages whose effects happen outside our Postgres, and acknowledges them. No transaction is open meanwhile.
+"""Claims messages with external side effects, and acknowledges them. No transaction is open meanwhile.
 
 The claim's statement is in claim_lease.sql.
 
@@ -59,8 +59,8 @@ def claim(
 ) -> Claim:
     """Leases up to `batch` of the partition's oldest deliveries, or only suspects with at most so many crashes.
 
-    It counts a receive and hides the deliveries for the visibility timeout, in a transaction of its own, so a later
-    crash is charged. `worker_number` is that of jobs_process, or 0. `by_priority` is for tasks: higher ones come
+    It counts an attempt and hides the deliveries for the visibility timeout. That commits at once, so the count
+    outlasts a crash. `worker_number` is that of jobs_process, or 0. `by_priority` is for tasks: higher ones come
     first, and it also takes up to `prefetch` further ones that have an attempt to spare.
     """
     parameters = {

@@ -38,7 +38,10 @@ class Marker(NamedTuple):
 
 
 def unpack(value: int | None, *, newest_id: int) -> Marker | None:
-    """Returns the marker in a sequence's value. Of the ids with its bits, it takes the one closest to the newest."""
+    """Returns the marker in a sequence's value.
+
+    Of the ids that end in the stored bits, it takes the one closest to the newest.
+    """
     if not value:
         return None
     highest_id = newest_id + ID_MASK // 2  # a batch may have taken newer deliveries since `newest_id` was read

@@ -62,5 +62,5 @@ SELECT message.* FROM unnest(%s::text[]) wanted (event_id), LATERAL (
 
 
 def find_messages(event_ids: Collection[str]) -> list[Message]:
-    """Returns them in the order of the log. Of an event that was adapted for a redrive, it takes the last form."""
+    """Returns the messages of these events in the order of the log; the last form of one that a redrive adapted."""
     return [Message(*row) for row in fetch_tuples(OF_EVENTS, [list(event_ids)])]

@@ -26,7 +26,8 @@ def make_message_partitions() -> None:
 
 
 def ensure_message_partitions() -> None:
-    """Creates them if the log is free. Otherwise the scheduled job does it later; there are months in reserve."""
+    """Creates the log's partitions for the coming months, unless the log is locked."""
+    # If it is, the scheduled job does it later. There are months in reserve.
     try:
         with transaction.atomic():
             make_message_partitions()

@@ -1,4 +1,4 @@
-"""Puts failed deliveries back, dead-letters them, and queues dead letters again.
+"""Requeues failed deliveries, dead-letters them, and queues dead letters again.
 
 Guarantee: only the worker that holds a delivery changes it, by its lease's token or by its lock on the partition.
 """
@@ -24,20 +24,20 @@ class HeldDeliveries:
     token: int | None
 
 
-# The failures of earlier receives. A worker that pauses between a failure and its record can be taken for dead: another
-# one has charged this receive then.
-EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.receive >= $receive))',
-                                      jsonb_build_object('receive', {receive}))"""
+# The failures of earlier attempts. A worker that pauses between a failure and its record can be taken for dead: another
+# one has counted this attempt then.
+EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.receive >= $attempt))',
+                                      jsonb_build_object('attempt', {attempt}))"""
 # Without a token: although we have locked its partition, a worker whose code declares it as external may lease it.
 OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp() ELSE d.lease_token = %(token)s END"
 REQUEUE = f"""
 UPDATE jobs_delivery d
 SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = %(delay)s > 0, lease_token = NULL,
-    receive_count = r.receives, first_received_at = coalesce(d.first_received_at, clock_timestamp()),
+    receive_count = r.attempts, first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
-                    ELSE {EARLIER.format(failures="d.failures", receive="r.received")}
+                    ELSE {EARLIER.format(failures="d.failures", attempt="r.this_attempt")}
                          || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())) END
-FROM jsonb_to_recordset(%(rows)s::jsonb) AS r (id bigint, received smallint, receives smallint)
+FROM jsonb_to_recordset(%(rows)s::jsonb) AS r (id bigint, this_attempt smallint, attempts smallint)
 WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = r.id AND {OURS}
 """  # noqa: S608
 
@@ -50,11 +50,11 @@ def requeue(
     uses_attempt: bool = True,
     failure: dict[str, Any] | None = None,
 ) -> int:
-    """Makes deliveries available again after a delay in seconds. Returns how many were still ours."""
+    """Requeues deliveries, which become available after a delay in seconds. Returns how many were still ours."""
     if not messages:
         return 0
     refund = 0 if uses_attempt else 1
-    rows = [{"id": m.id, "received": m.receive_count, "receives": m.receive_count - refund} for m in messages]
+    rows = [{"id": m.id, "this_attempt": m.receive_count, "attempts": m.receive_count - refund} for m in messages]
     return execute(
         REQUEUE,
         {
@@ -67,14 +67,14 @@ def requeue(
     )
 
 
-FIRST_RECEIVED = """
+FIRST_ATTEMPT = """
 SELECT first_received_at FROM jobs_delivery WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = %(id)s
 """
 
 
-def find_first_receive(partition: Partition, message: Message) -> datetime | None:
+def find_first_attempt(partition: Partition, message: Message) -> datetime | None:
     """Returns when a delivery was first tried, if that is recorded yet. A redrive makes a new delivery."""
-    rows = fetch_tuples(FIRST_RECEIVED, {**partition._asdict(), "id": message.id})
+    rows = fetch_tuples(FIRST_ATTEMPT, {**partition._asdict(), "id": message.id})
     return next((first_received_at for (first_received_at,) in rows), None)
 
 
@@ -90,17 +90,17 @@ GROUP BY route.provider
 
 
 def count_rejected(providers: Mapping[str, str]) -> list[tuple[Any, ...]]:
-    """Returns the deliveries whose last failure was a RejectedError: provider, count, first receive and last reason.
+    """Returns the deliveries whose last failure was a RejectedError: provider, count, first attempt and last reason.
 
     `providers` has the provider of each subscription.
     """
     return fetch_tuples(COUNT_REJECTED, [list(providers), list(providers.values())])
 
 
-# A receive beyond the limit runs no handler. So it was no attempt, even if its worker died.
+# A claim beyond the limit runs no handler. So it was no attempt, even if its worker died.
 OF_ATTEMPTS = """jsonb_path_query_array(deleted.failures,
-                                        '$[*] ? (!(@.receive > $receives && @.error_class == "LeaseExpired"))',
-                                        jsonb_build_object('receives', r.receives))"""
+                                        '$[*] ? (!(@.receive > $attempts && @.error_class == "LeaseExpired"))',
+                                        jsonb_build_object('attempts', r.attempts))"""
 # If a redriven message fails again, it becomes a dead letter of the next generation, and the earlier one is marked.
 DEAD_LETTER = f"""
 WITH deleted AS (
@@ -119,13 +119,13 @@ INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_ty
                              origin, fingerprint, generation)
 SELECT %(consumer)s, m.id, m.event_id, m.type, m.key, m.body, m.attributes, r.cause,
        r.error_class, r.reason, r.traceback,
-       {EARLIER.format(failures=OF_ATTEMPTS, receive="r.received")}
+       {EARLIER.format(failures=OF_ATTEMPTS, attempt="r.this_attempt")}
        || jsonb_build_array(r.failure || jsonb_build_object('at', clock_timestamp())),
-       r.receives, m.published_at, coalesce(deleted.first_received_at, statement_timestamp()),
+       r.attempts, m.published_at, coalesce(deleted.first_received_at, statement_timestamp()),
        r.origin, r.fingerprint, (SELECT coalesce(max(generation) + 1, 0) FROM before WHERE event_id = m.event_id)
 FROM deleted
 CROSS JOIN LATERAL jsonb_to_record(%(rows)s::jsonb -> deleted.id::text) AS r (
-    cause text, error_class text, reason text, traceback text, failure jsonb, received int, receives smallint,
+    cause text, error_class text, reason text, traceback text, failure jsonb, this_attempt int, attempts smallint,
     origin text, fingerprint text)
 CROSS JOIN LATERAL (
     SELECT * FROM jobs_message WHERE published_at = deleted.published_at AND id = deleted.message_id OFFSET 0
@@ -142,7 +142,7 @@ class DeadLetterDetails:
     error_class: str
     reason: str
     traceback: str
-    receives: int
+    attempts: int
     worker: str = ""
     origin: str = ""
     fingerprint: str = ""
@@ -150,7 +150,9 @@ class DeadLetterDetails:
 
 def dead_letter(held: HeldDeliveries, consumer: str, failed: Mapping[Message, DeadLetterDetails]) -> int:
     """Moves deliveries to the dead letters, in one statement. Returns how many were still ours."""
-    rows = {message.id: {"received": message.receive_count, **_as_row(details)} for message, details in failed.items()}
+    rows = {
+        message.id: {"this_attempt": message.receive_count, **_as_row(details)} for message, details in failed.items()
+    }
     parameters = {
         **held.partition._asdict(),
         "token": held.token,
@@ -167,11 +169,11 @@ INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_ty
                              origin, fingerprint)
 SELECT %(consumer)s, NULL, r.event_id, r.type, r.key, r.body, r.attributes, r.cause,
        r.error_class, r.reason, r.traceback,
-       jsonb_build_array(r.failure || jsonb_build_object('at', at.now)), r.receives, at.now, at.now,
+       jsonb_build_array(r.failure || jsonb_build_object('at', at.now)), r.attempts, at.now, at.now,
        r.origin, r.fingerprint
 FROM (SELECT clock_timestamp()) AS at (now), jsonb_to_record(%(row)s::jsonb) AS r (
     event_id text, type text, key text, body jsonb, attributes jsonb,
-    cause text, error_class text, reason text, traceback text, failure jsonb, receives smallint,
+    cause text, error_class text, reason text, traceback text, failure jsonb, attempts smallint,
     origin text, fingerprint text)
 RETURNING id
 """
@@ -184,7 +186,7 @@ def dead_letter_unpublished(consumer: str, message: NewMessage, details: DeadLet
 
 
 def _as_row(details: DeadLetterDetails) -> dict[str, Any]:
-    failure = {"error_class": details.error_class, "reason": details.reason, "receive": details.receives}
+    failure = {"error_class": details.error_class, "reason": details.reason, "receive": details.attempts}
     if details.worker:
         failure["worker"] = details.worker
     return {
@@ -195,12 +197,12 @@ def _as_row(details: DeadLetterDetails) -> dict[str, Any]:
         "reason": clean_text(details.reason, 2_000),
         "traceback": clean_text(details.traceback, 20_000),
         "failure": storable(failure),
-        "receives": details.receives,
+        "attempts": details.attempts,
     }
 
 
 # Makes a new delivery for the subscription that dead-lettered the message. Its id is new, so that no worker's low-water
-# mark has passed it, and it has a receive count of its own. `writer` gives the transaction its id first, as publishing
+# mark has passed it, and it counts its attempts afresh. `writer` gives the transaction its id first, as publishing
 # does. With a corrected body, it is a new message in the log, for this subscription alone. A message that is in the
 # ledger was applied and is not sent again. The caller makes sure that each dead letter is sent once.
 REDRIVE = f"""

@@ -35,7 +35,8 @@ class Horizon(NamedTuple):
 
 
 def read_horizon() -> Horizon:
-    """Reads the id first, because a publisher has its transaction id before it draws a delivery id."""
+    """Returns the next delivery id and the current transaction id."""
+    # The delivery id is read first, because a publisher has its transaction id before it draws a delivery id.
     next_id = fetch_value("SELECT coalesce(pg_sequence_last_value('jobs_delivery_id'), 0) + 1")
     return Horizon(next_id, fetch_value("SELECT pg_current_xact_id()::text::bigint"))
 

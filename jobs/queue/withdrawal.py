@@ -48,7 +48,7 @@ def lock_partition(partition: Partition) -> None:
 
 
 def delete_delivery(event_id: str) -> bool:
-    """Returns whether there was one. Waits for a batch that has taken it."""
+    """Deletes an event's delivery and returns whether there was one. Waits for a batch that has taken it."""
     deleted = fetch_all(DELETE_DELIVERY, {"event_id": event_id})
     for delivery in deleted:
         if delivery.blocked_key is not None:

@@ -18,7 +18,7 @@ def is_zone(name: str) -> bool:
 
 
 def moments_of(clock_time: datetime, zone: str, *, longest_gap: timedelta) -> set[datetime]:
-    """Returns when a schedule runs for this clock time. `longest_gap` is that between its times of day.
+    """Returns when a schedule runs for this clock time. `longest_gap` is the longest between its times of day.
 
     A time that the clocks skip runs later by the length of the jump. A time that they repeat runs the first time. It
     runs again only in a schedule so frequent that it would otherwise pause, such as an hourly one.

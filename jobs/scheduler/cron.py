@@ -184,7 +184,8 @@ def latest_slot_since(expression: str, after: datetime, until: datetime, zone: s
 
 
 def _minute_of(time: datetime) -> datetime:
-    """Slots are whole minutes, so the answers for a minute can be cached. Scheduler and monitor ask at each step."""
+    """Returns a time in UTC, rounded down to the minute."""
+    # Slots are whole minutes, so the answers for a minute can be cached. Scheduler and monitor ask at each step.
     return time.astimezone(UTC).replace(second=0, microsecond=0)
 
 

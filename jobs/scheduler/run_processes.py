@@ -102,7 +102,7 @@ class RunProcesses:
         for run in self._running:
             if run.process.code in (-signal.SIGKILL, -signal.SIGTERM):  # SIGTERM ends one that is still starting
                 leftovers.end_sessions(run.session_tag)
-                store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
+                store.requeue(run.claimed, SlotOutcome.WAITING, uses_attempt=False)
                 log.warning("run_process.killed", job=run.job.name, pid=run.process.pid)
         self.check()
 
@@ -110,7 +110,7 @@ class RunProcesses:
 def _wait_for_connection(claimed: store.ClaimedRun) -> None:
     """Requeues the slot without using an attempt. If the database stays full, `job-overdue` opens."""
     delay = settings.SCHEDULE_RETRY_BASE.total_seconds()
-    store.requeue(claimed, SlotOutcome.WAITING, delay=delay, counts_as_attempt=False)
+    store.requeue(claimed, SlotOutcome.WAITING, delay=delay, uses_attempt=False)
 
 
 def _execute(claimed: store.ClaimedRun, session_tag: str) -> int:
@@ -132,7 +132,8 @@ def _run_if_ours(job: Job, claimed: store.ClaimedRun) -> int:
 
 
 def _stop_at_signals(run: Run) -> None:
-    """A second signal changes nothing: systemd may send one, and then the scheduler does."""
+    """Makes SIGTERM and SIGINT ask the run to stop."""
+    # A second signal changes nothing: systemd may send one, and then the scheduler does.
 
     def ask_to_stop(*_: object) -> None:
         sigterm.note()

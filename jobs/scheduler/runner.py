@@ -101,7 +101,7 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
     if connection_is_lost(error):
         connection.close()
     if not last and (isinstance(error, StoppedError) or sigterm.has_caused(error)):
-        is_ours = store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
+        is_ours = store.requeue(run.claimed, SlotOutcome.WAITING, uses_attempt=False)
         return RunResult.STOPPED if is_ours else RunResult.LOST
     kind = FailureKind.TRANSIENT if isinstance(error, StoppedError | TimeLimitError) else classify(error)
     if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH}:

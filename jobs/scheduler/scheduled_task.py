@@ -21,7 +21,7 @@ class ScheduledTask:
     kwargs: Mapping[str, Any]
 
     def enqueue(self, slot: datetime) -> Any:
-        """Returns the task's result."""
+        """Enqueues the task for a slot and returns its result."""
         return self.task.enqueue(*self.args, **self._keywords(slot.isoformat()))
 
     def check_arguments(self) -> None:

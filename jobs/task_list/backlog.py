@@ -81,7 +81,7 @@ def find_deliveries(tasks: TaskFilter, source: TaskSource) -> Iterator[tuple[Par
 
 
 def _find(source: TaskSource, where: str, parameters: dict[str, Any]) -> Iterator[TaskBatch]:
-    """Yields the oldest first. It looks for a batch only when the caller is done with the one before."""
+    """Yields the matching tasks in batches, oldest first. Reads each when the caller is done with the one before."""
     sql = FIND.format(table=source.table, conditions=f"{where} AND {MATCHES} AND {source.condition}")
     after = 0
     while rows := _fetch(sql, parameters | {"after": after, "batch": BATCH}):

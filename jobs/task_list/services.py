@@ -86,7 +86,10 @@ def cancel(request: TaskRequest) -> Iterator[int]:
 def _commit(
     action: str, request: TaskRequest, change: Callable[[], list[str]], partition: Partition | None = None
 ) -> int:
-    """Commits a change with its audit entry, and returns the number of tasks. It begins again if it has given way."""
+    """Commits a change with its audit entry, and returns the number of tasks.
+
+    It begins again if it had to give way to another transaction.
+    """
     while True:
         try:
             with transaction.atomic():

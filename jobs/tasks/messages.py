@@ -27,7 +27,7 @@ class TaskCall(NamedTuple):
 
 
 def subscription_name(backend: str, queue: str, *, is_atomic: bool) -> str:
-    """Returns `tasks-QUEUE` or `atomic-tasks-QUEUE`. Before the queue comes the backend's alias, unless `default`."""
+    """Returns `tasks-QUEUE` or `atomic-tasks-QUEUE`. A backend's alias other than `default` comes before QUEUE."""
     return f"{'atomic-' if is_atomic else ''}tasks-{'' if backend == 'default' else f'{backend}-'}{queue}"
 
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from jobs.conf import settings
 from jobs.messages import OWN_MAX_ATTEMPTS, OWN_RETRY_BACKOFF, OWN_TIME_LIMIT
-from jobs.subscriptions import MOST_RECEIVES
+from jobs.subscriptions import MOST_ATTEMPTS
 from jobs.tasks.atomicity import Function, atomicity_of
 
 LONGEST = timedelta(days=365)
@@ -64,8 +64,8 @@ def find_mistake(task: Any) -> str | None:
     if has_options_in_task and hasattr(task.func, "task_options"):
         return "Give the options either to @task or to @task_options."
     attempts = options.max_attempts
-    if attempts is not None and not (type(attempts) is int and 1 <= attempts <= MOST_RECEIVES):
-        return f"max_attempts must be a whole number from 1 to {MOST_RECEIVES:,}."
+    if attempts is not None and not (type(attempts) is int and 1 <= attempts <= MOST_ATTEMPTS):
+        return f"max_attempts must be a whole number from 1 to {MOST_ATTEMPTS:,}."
     for name, duration in {"retry_backoff": options.retry_backoff, "time_limit": options.time_limit}.items():
         if duration is not None and not (isinstance(duration, timedelta) and timedelta(0) < duration <= LONGEST):
             return f"{name} must be a positive timedelta of at most a year."

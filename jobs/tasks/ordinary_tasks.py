@@ -1,4 +1,4 @@
-"""Is the handler of ordinary tasks. The worker writes their results, and a child runs their code and receivers.
+"""Handles ordinary tasks. The worker writes their results, and a child runs their code and receivers.
 
 Guarantee: a project's receivers get `task_finished` after the result is committed, in the context of the attempt.
 """
@@ -54,7 +54,7 @@ def was_in_a_crash(started: StartedTask) -> bool:
 
 
 def perform(started: StartedTask, *, time_limit: timedelta) -> Performed:
-    """Runs in a child."""
+    """Calls an ordinary task, in a child process."""
     with attempts.sentry_span(started.message):
         try:
             result = build_result(attempts.load_call(started.message), started.row)

@@ -81,7 +81,10 @@ def only_unique(messages: Sequence[Message]) -> list[Message]:
 
 
 def lock_to_start(messages: Sequence[Message]) -> None:
-    """Keeps calls from joining these tasks until the commit. Raises PostponedError if an open one has joined any."""
+    """Keeps calls from joining these tasks until the commit.
+
+    Raises PostponedError if a call in an open transaction has joined one.
+    """
     if fetch_value(ANY_IS_JOINED, {"ids": [message.event_id for message in messages]}):
         raise PostponedError("a transaction that has enqueued the task again is still open")
 

@@ -11,7 +11,10 @@ register = template.Library()
 
 @register.inclusion_tag("admin/jobs/_breadcrumbs.html")
 def breadcrumbs(*trail: str) -> dict[str, Any]:
-    """Takes the label and the URL, or the URL's name, of each page below “Home”, and last the current page's label."""
+    """Renders the trail from “Home” to the current page.
+
+    `trail` has the label and the URL, or the URL's name, of each page between them, and last the current page's label.
+    """
     *parents, current = ["Home", "admin:index", *trail]
     labels, targets = parents[::2], parents[1::2]
     return {

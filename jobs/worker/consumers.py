@@ -41,7 +41,7 @@ class Host:
     isolate: Callable[[int], None] = lambda subscription: None
     stopping: threading.Event = field(default_factory=threading.Event)  # take nothing more
     grace_over: threading.Event = field(default_factory=threading.Event)  # settle nothing more
-    pool: Executor | None = None  # performs outside effects instead of each consumer's own threads
+    pool: Executor | None = None  # performs external side effects instead of each consumer's own threads
     start_child: Callable[[int], Any] | None = None  # a StartChild. Without it, ordinary tasks run in threads
 
     @property
@@ -60,10 +60,10 @@ class Consumer(Protocol):
         """Does one round of work. Returns how long to wait for more, 0 to look again at once."""
 
     def recover(self) -> None:
-        """Is called before the first round after an error."""
+        """Restores the consumer's state after an error, before the next round."""
 
     def requeue_unfinished(self) -> None:
-        """Gives up what is unfinished without charging it. Is called from another thread before the process ends."""
+        """Requeues what is unfinished without using an attempt. Another thread calls it before the process ends."""
 
     def find_hung(self) -> str | None: ...
     def current_work(self) -> dict[str, Any]: ...

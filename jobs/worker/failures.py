@@ -1,4 +1,8 @@
-"""Puts a failed delivery back or dead-letters it, as retries.py decides.
+"""Requeues a failed delivery, or moves it to the dead-letter table, as retries.py decides.
+
+`settle_failure` is the way in. A delivery that has failed permanently, or has used all its attempts, goes to
+`dead_letter`. One statement (DEAD_LETTER in jobs/queue/settle.py) then deletes it from the queue and inserts it into
+jobs_deadletter, with its message, its error and its earlier failures. It waits there for an operator.
 
 Guarantee: it works for any error, whatever its attributes and methods do, and whatever the project's hooks do.
 """
@@ -48,14 +52,75 @@ log = structlog.get_logger(__name__)
 LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
 POSTPONED_SECONDS = 0.1
 MAX_MASKED = 4_000  # characters; more than is stored
-Uncharged = AwayError | ThrottledError | OlderCodeError | NoConnectionError  # for settings.OUTAGE_RETRY_PERIOD
+# Errors that use no attempt, until we have tried for settings.OUTAGE_RETRY_PERIOD.
+ExcusedError = AwayError | ThrottledError | OlderCodeError | NoConnectionError
 
 
 class WorkerCrashError(Exception):
-    """Each worker that received this delivery died or hung, as often as the limit of receives allows."""
+    """The worker died or hung on each attempt at this delivery, up to the limit."""
 
-    def __init__(self, receives: int) -> None:
-        super().__init__(f"the worker died or hung on each of {receives} receives")
+    def __init__(self, attempts: int) -> None:
+        super().__init__(f"the worker died or hung on each of {attempts} receives")  # stored, and part of fingerprints
+
+
+def settle_failure(
+    held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, until_probe: float = 0.0
+) -> bool:
+    """Requeues the delivery with a delay, or dead-letters it and returns True.
+
+    `until_probe`: the seconds for which the route's circuit breaker stays open. Raises LeaseLostError if another worker
+    has the delivery.
+    """
+    if isinstance(error, PostponedError):
+        requeue_unfinished(held, route, message, error, delay=POSTPONED_SECONDS)
+        return False
+    if sigterm.has_caused(error):
+        log.info("delivery.interrupted", subscription=route.name, **_log_fields(message, error))
+        stopped = StoppedError("the signal that stopped the worker also reached a program that this was running")
+        stopped.__cause__ = error
+        requeue_unfinished(held, route, message, stopped)
+        return False
+    excused_retry = _excused_retry(held, route, message, error, until_probe)
+    if excused_retry and isinstance(error, OlderCodeError | NoConnectionError):
+        _requeue_unattempted(held, route, message, error, delay=excused_retry.delay)
+        return False
+    decision = excused_retry or decide(route, message, error, tries=message.receive_count)
+    report_error(classify(error).value, message, error, subscription=route.name)
+    if isinstance(decision, Retry):
+        _retry(held, route, message, error, decision)
+        return False
+    dead_letter(held, route, message, decision, error)
+    return True
+
+
+def dead_letter(
+    held: HeldDeliveries, route: Route, message: Message, cause: DeadLetter.Cause, error: BaseException, note: str = ""
+) -> None:
+    """Moves a delivery to the dead letters, with everything needed to decide about it. Raises LeaseLostError.
+
+    `note` comes before the error's text in its reason.
+    """
+    details = _details(
+        route.name,
+        message,
+        error,
+        cause=cause,
+        traceback=traceback_of(error),
+        attempts=min(message.receive_count, route.attempt_limit_of(message)),
+        origin=_origins([message])[0],
+        note=note,
+    )
+    _move_to_dead_letters(held, route, {message: error}, {message: details})
+    if is_task(message.type) and isinstance(error, ExcusedError | WorkerCrashError):  # no attempt has reported these
+        _tell_sentry(message, error, route.name)
+    log.warning(
+        "delivery.dead_lettered",
+        subscription=route.name,
+        event_id=message.event_id,
+        **task_field(message),
+        cause=cause.value,
+        **tracing.log_fields(message.attributes),
+    )
 
 
 def decide(route: Route, message: Message, error: BaseException, *, tries: int) -> Retry | DeadLetter.Cause:
@@ -64,19 +129,19 @@ def decide(route: Route, message: Message, error: BaseException, *, tries: int) 
         return DeadLetter.Cause.WORKER_CRASH
     return retries.decide(
         classify(error),
-        receive_count=tries,
-        max_receives=retries.receive_limit(error, route.receive_limit_of(message)),
+        attempt=tries,
+        max_attempts=retries.attempt_limit(error, route.attempt_limit_of(message)),
         base=route.backoff_seconds_of(message),
         retry_after=shortest_wait(error),
         uniform=random.uniform,
     )
 
 
-def _wait_uncharged(
+def _excused_retry(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, until_probe: float
 ) -> Retry | None:
-    """Returns how a message waits if the other side has failed, not the message, unless we have tried long enough."""
-    if not isinstance(error, Uncharged):
+    """Returns a retry that uses no attempt if the error is excused, or None once we have tried for long enough."""
+    if not isinstance(error, ExcusedError):
         return None
     now, patience = database.now(), settings.OUTAGE_RETRY_PERIOD
     age = now - message.published_at
@@ -97,38 +162,8 @@ def _wait_uncharged(
 
 def _time_tried(held: HeldDeliveries, route: Route, message: Message, now: datetime) -> timedelta:
     """Returns the time since the delivery's first attempt, without the periods in which no worker could try it."""
-    first_received_at = settle.find_first_receive(held.partition, message) or now
+    first_received_at = settle.find_first_attempt(held.partition, message) or now
     return read_downtimes_of_subscription(route.name).running_time(first_received_at, now)
-
-
-def settle_failure(
-    held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, until_probe: float = 0.0
-) -> bool:
-    """Puts the delivery back with a delay, or dead-letters it and returns True.
-
-    `until_probe`: the seconds for which the route's circuit breaker stays open. Raises LeaseLostError if another worker
-    has the delivery.
-    """
-    if isinstance(error, PostponedError):
-        requeue_unfinished(held, route, message, error, delay=POSTPONED_SECONDS)
-        return False
-    if sigterm.has_caused(error):
-        log.info("delivery.interrupted", subscription=route.name, **_log_fields(message, error))
-        stopped = StoppedError("the signal that stopped the worker also reached a program that this was running")
-        stopped.__cause__ = error
-        requeue_unfinished(held, route, message, stopped)
-        return False
-    uncharged_retry = _wait_uncharged(held, route, message, error, until_probe)
-    if uncharged_retry and isinstance(error, OlderCodeError | NoConnectionError):
-        _take_attempt_back(held, route, message, error, delay=uncharged_retry.delay)
-        return False
-    decision = uncharged_retry or decide(route, message, error, tries=message.receive_count)
-    report_error(classify(error).value, message, error, subscription=route.name)
-    if isinstance(decision, Retry):
-        _retry(held, route, message, error, decision)
-        return False
-    dead_letter(held, route, message, decision, error)
-    return True
 
 
 def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseException, retry: Retry) -> None:
@@ -141,7 +176,7 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
         "receive": message.receive_count,
         "worker": process_name(),
     }
-    # An uncharged failure may repeat hundreds of times and says nothing about the message, so it is not stored.
+    # An excused failure may repeat hundreds of times and says nothing about the message, so it is not stored.
     stored = failure | {"backoff": round(delay, 3)} if uses_attempt else None
     if isinstance(error, RejectedError):  # for the monitor; the next one replaces it
         stored = (stored or failure) | {"rejected": True}
@@ -152,7 +187,7 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
     handler_failed.send(None, error=error, event_id=message.event_id)
 
 
-def _take_attempt_back(
+def _requeue_unattempted(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, delay: float
 ) -> None:
     """Lets a message wait for newer code or for a connection. What is counted here opens an alarm."""
@@ -167,7 +202,7 @@ def _take_attempt_back(
 
 
 def report_error(event: str, message: Message, error: BaseException, **fields: str) -> None:
-    """Logs an error that no handler has classified, with its traceback, unless that was done for this receive.
+    """Logs an error that no handler has classified, with its traceback, unless that was done for this attempt.
 
     Sentry gets these errors, and also each other one that costs a task an attempt.
     """
@@ -177,7 +212,7 @@ def report_error(event: str, message: Message, error: BaseException, **fields: s
         return
     note_logged(message, error)
     is_unexpected = classify(error) not in {FailureKind.PERMANENT, FailureKind.TRANSIENT}
-    if is_unexpected or (is_task(message.type) and not isinstance(error, Uncharged | PostponedError)):
+    if is_unexpected or (is_task(message.type) and not isinstance(error, ExcusedError | PostponedError)):
         _tell_sentry(message, error, fields.get("subscription", ""))
     if is_unexpected:
         with sentry.ignoring_loggers(__name__):
@@ -210,7 +245,7 @@ def task_field(message: Message | NewMessage) -> dict[str, str]:
 def requeue_unfinished(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None, *, delay: float = 0.0
 ) -> None:
-    """Puts the delivery of an unfinished effect back uncharged. Without an error, the reason is the worker's stop."""
+    """Requeues an unfinished effect without using an attempt. Without an error, the reason is the worker's stop."""
     error = error or StoppedError("the worker was stopped before this had ended")
     with suppress(LeaseLostError), _telling_the_route(route, {message: error}, is_final=False):
         if not settle.requeue(held, [message], delay=delay, uses_attempt=False):
@@ -219,7 +254,10 @@ def requeue_unfinished(
 
 @contextmanager
 def _telling_the_route(route: Route, errors: Mapping[Message, BaseException], *, is_final: bool) -> Iterator[None]:
-    """Calls the route's `after_failure` after the block, in one transaction with it. If that fails, the block stays."""
+    """Calls the route's `after_failure` after the block, in one transaction with it.
+
+    If the hook fails, the block's writes still commit.
+    """
     if route.after_failure is None:
         yield
         return
@@ -236,44 +274,14 @@ def _telling_the_route(route: Route, errors: Mapping[Message, BaseException], *,
 
 
 def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequence[Message]) -> None:
-    """Puts those of the messages back whose types we do not know. Call it if there are any.
+    """Requeues those of the messages whose types we do not know. Call it if there are any.
 
-    Newer code publishes them, and a worker with that code handles them. No receive is charged.
+    Newer code publishes them, and a worker with that code handles them. It uses no attempt.
     """
     unknown = [message for message in messages if message.type not in route.message_types]
     worker_counters.count_unknown_types(held.partition, [message.type for message in unknown])
     log.error("delivery.unknown_type", subscription=route.name, types=sorted({message.type for message in unknown}))
     settle.requeue(held, unknown, delay=settings.UNKNOWN_HANDLER_DELAY.total_seconds(), uses_attempt=False)
-
-
-def dead_letter(
-    held: HeldDeliveries, route: Route, message: Message, cause: DeadLetter.Cause, error: BaseException, note: str = ""
-) -> None:
-    """Moves a delivery to the dead letters, with everything needed to decide about it. Raises LeaseLostError.
-
-    `note` comes before the error's text in its reason.
-    """
-    details = _details(
-        route.name,
-        message,
-        error,
-        cause=cause,
-        traceback=traceback_of(error),
-        receives=min(message.receive_count, route.receive_limit_of(message)),
-        origin=_origins([message])[0],
-        note=note,
-    )
-    _move_to_dead_letters(held, route, {message: error}, {message: details})
-    if is_task(message.type) and isinstance(error, Uncharged | WorkerCrashError):  # no attempt has reported these
-        _tell_sentry(message, error, route.name)
-    log.warning(
-        "delivery.dead_lettered",
-        subscription=route.name,
-        event_id=message.event_id,
-        **task_field(message),
-        cause=cause.value,
-        **tracing.log_fields(message.attributes),
-    )
 
 
 def dead_letter_poison(held: HeldDeliveries, route: Route, poison: Mapping[Message, PermanentError]) -> None:
@@ -313,11 +321,11 @@ def dead_letter_unpublished(consumer: str, message: NewMessage, error: BaseExcep
 
 
 def _details_of_bad_input(
-    consumer: str, message: Message | NewMessage, error: BaseException, receives: int, origin: str
+    consumer: str, message: Message | NewMessage, error: BaseException, attempts: int, origin: str
 ) -> settle.DeadLetterDetails:
     # The input is wrong, not our code, so there is no traceback. It would cost more than all the rest.
     cause = DeadLetter.Cause.PERMANENT
-    return _details(consumer, message, error, cause=cause, traceback="", receives=receives, origin=origin)
+    return _details(consumer, message, error, cause=cause, traceback="", attempts=attempts, origin=origin)
 
 
 def _details(
@@ -327,7 +335,7 @@ def _details(
     *,
     cause: DeadLetter.Cause,
     traceback: str,
-    receives: int,
+    attempts: int,
     origin: str,
     note: str = "",
 ) -> settle.DeadLetterDetails:
@@ -338,7 +346,7 @@ def _details(
         error_class=error_class,
         reason=reason,
         traceback=traceback,
-        receives=receives,
+        attempts=attempts,
         # After a crash it was another worker, and nobody knows which.
         worker="" if cause is DeadLetter.Cause.WORKER_CRASH else process_name(),
         origin=origin,
@@ -355,7 +363,8 @@ def _masked_reason(message: Message | NewMessage, error: BaseException) -> str:
 
 
 def _origins(messages: Iterable[Message | NewMessage]) -> list[str]:
-    """Asks the project's hook in a savepoint, so that a failed statement of it does not break our transaction."""
+    """Returns where each message came from, as the project's hook says."""
+    # In a savepoint, so that a failed statement of the hook does not break our transaction.
     with transaction.atomic():
         origins = [origin_of(message.type, message) for message in messages]
         transaction.set_rollback(True)

@@ -60,7 +60,7 @@ class PartitionTracker:
     def acquire(
         self, preferred: Partition | None = None, *, least_recent: bool = False, only_unserved: bool = False
     ) -> Partition | None:
-        """Returns a partition that may have work and that no other consumer here has. Give it back with `release`.
+        """Returns a partition that may have work and that no other consumer here has. Free it with `release`.
 
         Subscriptions that no consumer here serves come first, or with `only_unserved` alone. `least_recent` chooses
         among the partitions that were not handled lately, so that batches get equally large.
@@ -87,7 +87,10 @@ class PartitionTracker:
             return partition
 
     def acquire_this(self, partition: Partition) -> bool:
-        """Returns whether no other consumer here has this partition. Then give it back with `release`."""
+        """Takes this partition unless another consumer here has it, and returns whether it did.
+
+        Free it with `release`.
+        """
         with self._lock:
             is_free = partition not in self._busy
             self._busy.add(partition)

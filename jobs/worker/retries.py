@@ -1,8 +1,8 @@
-"""Decides whether a failed delivery is retried or dead-lettered.
+"""Decides whether a failed delivery is retried, after an exponential backoff with jitter, or dead-lettered.
 
 A permanent error is dead-lettered at once. After any other failure the delivery waits a random time in
-[0, base · 2^(n−1)] after receive n, and at least as long as the other side asked for. Unfamiliar errors are retried
-too: they are often recoverable, and the limit of receives bounds them.
+[0, base · 2^(n−1)] after attempt n, and at least as long as the other side asked for. Unfamiliar errors are retried
+too: they are often recoverable, and the limit of attempts bounds them.
 """
 
 from __future__ import annotations
@@ -39,6 +39,28 @@ class Retry:
     uses_attempt: bool = True
 
 
+def decide(
+    kind: FailureKind,
+    *,
+    attempt: int,
+    max_attempts: int,
+    base: float,
+    retry_after: float,
+    uniform: Callable[[float, float], float],
+) -> Retry | DeadLetter.Cause:
+    """Decides about a delivery whose attempt with this number has failed: a retry, or why it is dead-lettered."""
+    if kind is FailureKind.PERMANENT:
+        return DeadLetter.Cause.PERMANENT
+    if attempt >= max_attempts:
+        return DeadLetter.Cause.WORKER_CRASH if kind is FailureKind.CRASH else DeadLetter.Cause.EXHAUSTED
+    return Retry(max(retry_after, uniform(0.0, longest_backoff(attempt, base=base))))
+
+
+def longest_backoff(attempt: int, *, base: float) -> float:
+    """Returns the longest wait in seconds after the n-th attempt: base · 1, 2, 4, 8, 16."""
+    return float(base * 2 ** min(attempt - 1, MAX_DOUBLINGS))
+
+
 def classify(error: BaseException) -> FailureKind:
     if isinstance(error, PermanentError):
         return FailureKind.PERMANENT
@@ -68,18 +90,18 @@ def excuse_refused_connection(error: BaseException) -> BaseException:
 
 
 def shortest_wait(error: BaseException) -> float:
-    """Returns the seconds that must pass before the next receive.
+    """Returns the seconds that must pass before the next attempt.
 
-    A worker without free file descriptors fails every message at once, and would use up all their receives within
-    seconds. The receive still counts, since the handler itself may be the cause.
+    A worker without free file descriptors fails every message at once, and would use up all their attempts within
+    seconds. The attempt still counts, since the handler itself may be the cause.
     """
     if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
         return settings.VISIBILITY_TIMEOUT.total_seconds()
     return min(positive_number(error, "retry_after") or 0.0, settings.MESSAGE_RETENTION.total_seconds())
 
 
-def receive_limit(error: BaseException, limit: int) -> int:
-    """Returns the route's limit of receives, or the error's own if that is lower."""
+def attempt_limit(error: BaseException, limit: int) -> int:
+    """Returns the route's limit of attempts, or the error's own if that is lower."""
     return min(limit, math.ceil(positive_number(error, "max_receives") or limit))
 
 
@@ -101,32 +123,10 @@ def reason_of(error: BaseException) -> str:
         return type(error).__name__
 
 
-def longest_backoff(receive_count: int, *, base: float) -> float:
-    """Returns the longest wait in seconds after the n-th receive: base · 1, 2, 4, 8, 16."""
-    return float(base * 2 ** min(receive_count - 1, MAX_DOUBLINGS))
-
-
-def decide(
-    kind: FailureKind,
-    *,
-    receive_count: int,
-    max_receives: int,
-    base: float,
-    retry_after: float,
-    uniform: Callable[[float, float], float],
-) -> Retry | DeadLetter.Cause:
-    """Decides about a delivery whose receive number `receive_count` failed: a retry, or why it is dead-lettered."""
-    if kind is FailureKind.PERMANENT:
-        return DeadLetter.Cause.PERMANENT
-    if receive_count >= max_receives:
-        return DeadLetter.Cause.WORKER_CRASH if kind is FailureKind.CRASH else DeadLetter.Cause.EXHAUSTED
-    return Retry(max(retry_after, uniform(0.0, longest_backoff(receive_count, base=base))))
-
-
 def retry_when_available(
     *, age: float, retry_after: float, until_probe: float, longest: float, uniform: Callable[[float, float], float]
 ) -> Retry:
-    """Decides about a delivery that failed because the other side is unavailable. It waits, and no receive is charged.
+    """Decides about a delivery that failed because the other side is unavailable. It waits without using an attempt.
 
     The wait is random, up to the message's `age` in seconds and at most `longest`. So it grows like a backoff, without
     a count. While the circuit breaker is open (`until_probe` > 0), the delivery comes back after the next probe. The
@@ -139,5 +139,5 @@ def retry_when_available(
 
 
 def retry_after_pause(*, retry_after: float, uniform: Callable[[float, float], float]) -> Retry:
-    """Decides about a delivery for which the other side asked for a pause. It waits, and no receive is charged."""
+    """Decides about a delivery for which the other side asked for a pause. It waits without using an attempt."""
     return Retry((retry_after or THROTTLED_SECONDS) * uniform(1.0, 2.0), uses_attempt=False)

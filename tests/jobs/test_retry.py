@@ -14,26 +14,26 @@ MAX, BASE = 5, 1.0
 
 
 def decided(
-    kind: FailureKind, receive_count: int, *, retry_after: float = 0.0, chosen: float = 1.0
+    kind: FailureKind, attempt: int, *, retry_after: float = 0.0, chosen: float = 1.0
 ) -> Retry | DeadLetter.Cause:
     """With a jitter that picks the share `chosen` of its range."""
     return decide(
         kind,
-        receive_count=receive_count,
-        max_receives=MAX,
+        attempt=attempt,
+        max_attempts=MAX,
         base=BASE,
         retry_after=retry_after,
         uniform=lambda low, high: low + (high - low) * chosen,
     )
 
 
-@pytest.mark.parametrize(("receive_count", "seconds"), [(1, 1), (2, 2), (3, 4), (4, 8), (5, 16)])
-def test_the_longest_wait_doubles_from_one_second_to_sixteen(receive_count: int, seconds: int) -> None:
-    assert longest_backoff(receive_count, base=BASE) == seconds
+@pytest.mark.parametrize(("attempt", "seconds"), [(1, 1), (2, 2), (3, 4), (4, 8), (5, 16)])
+def test_the_longest_wait_doubles_from_one_second_to_sixteen(attempt: int, seconds: int) -> None:
+    assert longest_backoff(attempt, base=BASE) == seconds
 
 
 @pytest.mark.parametrize(
-    ("kind", "receive_count", "retry_after", "expected"),
+    ("kind", "attempt", "retry_after", "expected"),
     [
         (FailureKind.PERMANENT, 1, 0.0, DeadLetter.Cause.PERMANENT),
         (FailureKind.TRANSIENT, 1, 0.0, Retry(1.0)),
@@ -48,9 +48,9 @@ def test_the_longest_wait_doubles_from_one_second_to_sixteen(receive_count: int,
     ],
 )
 def test_what_becomes_of_a_failure(
-    kind: FailureKind, receive_count: int, retry_after: float, expected: Retry | DeadLetter.Cause
+    kind: FailureKind, attempt: int, retry_after: float, expected: Retry | DeadLetter.Cause
 ) -> None:
-    assert decided(kind, receive_count, retry_after=retry_after) == expected
+    assert decided(kind, attempt, retry_after=retry_after) == expected
 
 
 @pytest.mark.parametrize(
@@ -81,11 +81,11 @@ def test_two_hundred_workers_do_not_retry_in_step() -> None:
     arrivals: Counter[int] = Counter()
     for _ in range(200):
         at = 0.0
-        for receive_count in range(1, MAX):
+        for attempt in range(1, MAX):
             decision = decide(
                 FailureKind.TRANSIENT,
-                receive_count=receive_count,
-                max_receives=MAX,
+                attempt=attempt,
+                max_attempts=MAX,
                 base=BASE,
                 retry_after=0.0,
                 uniform=source.uniform,

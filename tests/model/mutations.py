@@ -87,7 +87,7 @@ def _dead_letter_in_two(*, delete_first: bool) -> Callable[..., int | None]:
             "ids": [message.id],
             "token": hold.token,
             "consumer": consumer,
-            "rows": dumps({message.id: {"received": message.receive_count, **settle._as_row(details)}}),
+            "rows": dumps({message.id: {"this_attempt": message.receive_count, **settle._as_row(details)}}),
         }
         where = "WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s)"
         with connection.cursor() as cursor:

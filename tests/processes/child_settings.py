@@ -10,7 +10,7 @@ from tests.jobs.process_settings import TASKS
 
 if os.environ["DJANGO_SETTINGS_MODULE"] == __name__:
     socket.setdefaulttimeout(0.5)  # as some projects do; the worker's own sockets must wait for longer
-    pace.AHEAD_SECONDS = float(os.environ.get("TEST_AHEAD", pace.AHEAD_SECONDS))
+    pace.PREFETCH_SECONDS = float(os.environ.get("TEST_PREFETCH", pace.PREFETCH_SECONDS))
     pace.QUICK_SECONDS = pace.PLANNED_SECONDS  # so that the quick tasks are quick on a busy machine too
     if "TEST_RESERVE" in os.environ:  # as if the database were far away, and no task quick
         pace.QUICK_SECONDS = 0.0

@@ -36,7 +36,7 @@ def test_a_cancelled_task_that_was_claimed_ahead_never_begins(start: Start, file
         enqueue_quick(file, range(200))
         tasks.wait.using(backend="single").enqueue(f"{file}.slow")
         later = enqueue_quick(file, range(200, 210))
-    worker = start("single", TEST_AHEAD="600", LOG_LEVEL="DEBUG", **NO_RENEWAL)
+    worker = start("single", TEST_PREFETCH="600", LOG_LEVEL="DEBUG", **NO_RENEWAL)
     notes(f"{file}.slow", 1)
     result = later.pop(0)
     cancel(result.id)

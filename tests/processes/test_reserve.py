@@ -16,7 +16,7 @@ from tests.processes.test_children import Start, enqueue_quick, file, go_on, not
 __all__ = ["file", "start"]
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 AT_FIRST_ATTEMPT = ("SUCCESSFUL", 1, [])
-PATIENT = {"TEST_RESERVE": "3", "TEST_AHEAD": "600", "TEST_LEASE": "60"}
+PATIENT = {"TEST_RESERVE": "3", "TEST_PREFETCH": "600", "TEST_LEASE": "60"}
 
 
 @pytest.fixture

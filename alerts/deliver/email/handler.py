@@ -1,5 +1,8 @@
 """Sends the emails about alerts (the notification-delivery subscription).
 
+`prepare` builds the email for each command, the worker sends it with no transaction open (jobs/email/transport.py), and
+`record` saves the result together with the acknowledgement.
+
 Just before the first attempt, an email is checked again: whether it is still wanted, and what the wine costs now
 (deliver/price_check.py). An attempt is written down before it begins. While its outcome is not known, because the
 answer was lost or the worker died, each further attempt sends the same email with the same Message-ID, so that a

@@ -43,7 +43,7 @@ def decide(
     waits_from: datetime | None = None,
     redrive: int | None = None,
 ) -> None:
-    """Records a decision. `waits_from` is when quarantined dead letters need another one."""
+    """Records a decision. `waits_from` is when quarantined dead letters need another decision."""
     values = {"decision": decision.value, "by": by, "note": note, "waits_from": waits_from, "redrive": redrive}
     execute(DECIDE, {**values, "ids": list(ids)})
 

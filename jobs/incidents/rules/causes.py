@@ -44,9 +44,10 @@ def _explains(other: Condition | Incident, found: Condition, alarms: Mapping[str
 
 
 def _follows_from_downtime(found: Condition, alarm: Alarm | None) -> bool:
-    """Returns True for warnings, and for what a missing worker or scheduler explains, unless it is about the set-up.
+    """Returns whether a downtime explains a condition.
 
-    A computer may also wake before its network, and with a transaction that was open when it fell asleep.
+    It explains warnings, and what a missing worker or scheduler explains, unless that is about the set-up. A computer
+    may also wake before its network, and with a transaction that was open when it fell asleep.
     """
     if found.alarm in {"provider-away", "horizon-held"}:
         return True

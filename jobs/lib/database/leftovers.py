@@ -60,7 +60,7 @@ def let_server_watch_us() -> None:
 
 
 def _watch_client(connection: Any, **_: Any) -> None:
-    """Leaves the session of a pooler alone, since others share it."""
+    """Makes the server check that a session's client lives. Leaves a pooler's session alone, since others share it."""
     if connection.vendor != "postgresql":
         return
     session = connection.connection
@@ -72,7 +72,7 @@ def _watch_client(connection: Any, **_: Any) -> None:
 
 
 def end_sessions(tag: str) -> None:
-    """Returns when the sessions of a dead process are gone, in all databases, or logs why they may not be."""
+    """Ends the sessions of a dead process in all databases and waits until they are gone, or logs why it could not."""
     deadline = time.monotonic() + PATIENCE_SECONDS
     for alias in _postgres_aliases():
         while problem := _end_sessions_in(alias, tag, deadline):
@@ -84,7 +84,7 @@ def end_sessions(tag: str) -> None:
 
 
 def _end_sessions_in(alias: str, tag: str, deadline: float) -> str | None:
-    """Returns what has gone wrong, if anything."""
+    """Ends the tagged sessions in one database. Returns what has gone wrong, if anything."""
     try:
         with connect_directly(alias, connect_timeout=CONNECT_SECONDS, prepare_threshold=None) as session:
             parameters = {"tag": tag, "own_pid": session.info.backend_pid}

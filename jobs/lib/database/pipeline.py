@@ -58,7 +58,7 @@ def _number_placeholders(sql: str) -> tuple[bytes, list[str]]:
 
 
 def _run(cursor_class: type[psycopg.Cursor[Any]] | None, sql: str, params: Any) -> CursorWrapper:
-    """Without a class it uses Django's own cursor, which puts the parameters into the text."""
+    """Runs a statement with this class of cursor, or else with Django's, which puts the parameters into the text."""
     database = _connect()
     if cursor_class:
         wrapper = CursorDebugWrapper if database.queries_logged else CursorWrapper

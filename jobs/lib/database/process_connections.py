@@ -22,7 +22,10 @@ _inherited: list[object] = []  # never freed, since some drivers would then end 
 
 @contextmanager
 def as_queue_process() -> Iterator[None]:
-    """Applies to every thread and fork. A database in which a test has a transaction open stays as it is."""
+    """Sets up the database connections for a process of the queue, with its threads and forks.
+
+    A database in which a test has a transaction open stays as it is.
+    """
     _keep_connections_from_forks()
     with retrying_refused_connections(), ExitStack() as changes:
         for database in connections.all():

@@ -22,7 +22,7 @@ def connect_directly(alias: str = DEFAULT_DB_ALIAS, **options: Any) -> psycopg.C
 
 
 def set_up_session(connection: Any, **_: Any) -> None:
-    """Receives `connection_created`, which Django sends again whenever it takes a session from its pool."""
+    """Sets up a session at `connection_created`, which Django also sends whenever it takes one from its pool."""
     session = connection.connection
     if connection.vendor != "postgresql":
         return

@@ -85,21 +85,21 @@ def _connect(addresses: Addresses, deadline: Deadline) -> socket.socket:
     """
     untried = _alternate_families(addresses)[:MAX_ADDRESSES]
     failure = OSError("no address")
-    with selectors.DefaultSelector() as attempts:
+    with selectors.DefaultSelector() as connecting:
         try:
-            while untried or attempts.get_map():
+            while untried or connecting.get_map():
                 remaining = deadline.remaining()
                 try:
                     if untried:
-                        attempts.register(_begin_connecting(*untried.pop(0)), selectors.EVENT_WRITE)
-                    for attempt, _ in attempts.select(min(HEAD_START, remaining) if untried else remaining):
-                        attempts.unregister(attempt.fileobj)
-                        return _finish_connecting(cast("socket.socket", attempt.fileobj), deadline)
+                        connecting.register(_begin_connecting(*untried.pop(0)), selectors.EVENT_WRITE)
+                    for key, _ in connecting.select(min(HEAD_START, remaining) if untried else remaining):
+                        connecting.unregister(key.fileobj)
+                        return _finish_connecting(cast("socket.socket", key.fileobj), deadline)
                 except OSError as error:
                     failure = error
         finally:
-            for attempt in attempts.get_map().values():
-                cast("socket.socket", attempt.fileobj).close()
+            for key in connecting.get_map().values():
+                cast("socket.socket", key.fileobj).close()
     raise failure
 
 
@@ -125,7 +125,7 @@ def _begin_connecting(family: socket.AddressFamily, address: Any) -> socket.sock
 
 
 def _finish_connecting(sock: socket.socket, deadline: Deadline) -> socket.socket:
-    """Returns the socket of an attempt that has ended. Raises OSError if it has failed."""
+    """Returns a socket that has finished connecting. Raises OSError if that has failed."""
     try:
         if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
             raise OSError(code, os.strerror(code))  # noqa: TRY301  (the handler closes the socket)

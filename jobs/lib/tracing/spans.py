@@ -153,7 +153,7 @@ NO_SPAN: AbstractContextManager[None] = nullcontext()
 
 
 def process(subscription: str, messages: Sequence[Message]) -> AbstractContextManager[None]:
-    """Wraps one attempt at a batch in a span."""
+    """Wraps the handling of a batch in a span."""
     return NO_SPAN if _tracer is None else _consume(_tracer, "process", subscription, messages)
 
 
@@ -166,7 +166,7 @@ def process_in_batch(message: Message) -> AbstractContextManager[None]:
 
 
 def settle(subscription: str, messages: Sequence[Message]) -> AbstractContextManager[None]:
-    """Wraps recording the results of effects outside our Postgres in a span."""
+    """Wraps recording the results of external side effects in a span."""
     return NO_SPAN if _tracer is None else _consume(_tracer, "settle", subscription, messages)
 
 

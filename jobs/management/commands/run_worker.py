@@ -99,7 +99,7 @@ class Command(ProcessCommand):
         import_task_modules(subscriptions)
         work = partial(_work, subscriptions, ChildLimits(max_tasks, max_memory))
         if unsupervised or heartbeat:
-            exit_now(work(heartbeat or Heartbeat(None)))  # effects that were given back must not run on
+            exit_now(work(heartbeat or Heartbeat(None)))  # effects that were requeued must not run on
         programs = [Program(WORKER, work)]
         if with_scheduler:
             programs.append(Program("scheduler", partial(run_command, run_scheduler.Command)))

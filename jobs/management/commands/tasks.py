@@ -84,7 +84,8 @@ def _add_filters(parser: ArgumentParser, statuses: list[str]) -> None:
 
 
 def _read_filter(options: dict[str, Any]) -> TaskFilter:
-    """Accepts only whole names and no empty values: nobody confirms what else a mistake would match."""
+    """Returns the filter that the options describe. Refuses partial names and empty values."""
+    # Nobody confirms what else a mistake would match.
     pairs = store.list_names_and_queues()
     for option, known in {"task": {pair.name for pair in pairs}, "queue": {pair.queue for pair in pairs}}.items():
         if options[option] is not None and options[option] not in known - {""}:

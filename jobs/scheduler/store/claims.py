@@ -1,4 +1,9 @@
-"""Claims due or requested runs by taking their job's lock."""
+"""Takes a scheduled job's lock, so that only one process runs the job at a time.
+
+The lock is the job's row in jobs_lock. A claim writes its owner, an expiry and a new fencing token there, and starts a
+run, in one transaction. The owner renews the lock while it works (locks.py) and frees it at the end (results.py). If
+the owner dies, the lock expires. Writes that are fenced with the old token then no longer commit.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +17,28 @@ from django.db import transaction
 from jobs.lib.database import execute, fetch_tuples, run_prepared
 from jobs.scheduler.store.declared import DeclaredJob
 
+# A statement of its own, so that the snapshot of the next one shows what the previous owner did with the run.
+LOCK_IF_FREE = "SELECT 1 FROM jobs_lock WHERE job = %s AND token IS NULL FOR UPDATE SKIP LOCKED"
+CLAIM = """
+WITH chosen AS MATERIALIZED (
+    SELECT id FROM jobs_run WHERE job = %(job)s AND {condition} LIMIT 1 FOR UPDATE
+),
+locked AS (
+    UPDATE jobs_lock
+    SET token = nextval('jobs_lock_token'), owner = %(owner)s, run_id = chosen.id, taken_at = clock_timestamp(),
+        expires_at = clock_timestamp() + %(ttl)s * interval '1 second'
+    FROM chosen WHERE job = %(job)s RETURNING token, owner
+)
+UPDATE jobs_run r
+SET outcome = 'running', token = locked.token, owner = locked.owner, attempt = attempt + 1,
+    started_at = clock_timestamp(), ended_at = NULL, reason = '', error_class = '',
+    done = NULL, total = NULL, counts = '{{}}'
+FROM chosen, locked WHERE r.id = chosen.id
+RETURNING r.id, r.job, r.scheduled_for, r.attempt, r.token
+"""
+CLAIM_DUE = CLAIM.format(condition="outcome = 'waiting' AND due_at <= clock_timestamp() ORDER BY scheduled_for")
+CLAIM_SLOT = CLAIM.format(condition="outcome = 'waiting' AND scheduled_for = %(slot)s")
+
 
 @dataclass(frozen=True)
 class ClaimedRun:
@@ -22,6 +49,26 @@ class ClaimedRun:
     scheduled_for: datetime
     attempt: int
     token: int
+
+
+def claim_due_run(job: DeclaredJob, *, owner: str) -> ClaimedRun | None:
+    """Locks the job and starts its earliest due run. Returns None if there is none or the lock is not free."""
+    with transaction.atomic():
+        return _claim(CLAIM_DUE, job, owner) if fetch_tuples(LOCK_IF_FREE, [job.name]) else None
+
+
+def claim_requested_run(job: DeclaredJob, slot: datetime, *, owner: str, by: str) -> ClaimedRun | None:
+    """Locks the job and runs this slot, even if it has run before. Returns None if the lock is not free."""
+    with transaction.atomic():
+        if not fetch_tuples(LOCK_IF_FREE, [job.name]):
+            return None
+        request_runs(job.name, [slot], by=by)
+        return _claim(CLAIM_SLOT, job, owner, slot=slot)
+
+
+def _claim(sql: str, job: DeclaredJob, owner: str, **parameters: Any) -> ClaimedRun | None:
+    rows = fetch_tuples(sql, {"job": job.name, "owner": owner, "ttl": job.lock_ttl.total_seconds(), **parameters})
+    return ClaimedRun(*rows[0]) if rows else None
 
 
 def due_jobs(jobs: Iterable[str]) -> list[str]:
@@ -47,49 +94,6 @@ def read_agenda(jobs: Iterable[str]) -> list[tuple[str | None, str, datetime, fl
     """Returns each job's cron expression (None if it is retired) and zone, the time up to which its slots are
     planned, and the seconds until its lock expires or else until its next waiting run is due."""
     return list(run_prepared(READ_AGENDA, {"jobs": list(jobs)}).fetchall())
-
-
-# A statement of its own, so that the snapshot of the next one shows what the previous owner did with the run.
-LOCK_IF_FREE = "SELECT 1 FROM jobs_lock WHERE job = %s AND token IS NULL FOR UPDATE SKIP LOCKED"
-CLAIM = """
-WITH chosen AS MATERIALIZED (
-    SELECT id FROM jobs_run WHERE job = %(job)s AND {condition} LIMIT 1 FOR UPDATE
-),
-locked AS (
-    UPDATE jobs_lock
-    SET token = nextval('jobs_lock_token'), owner = %(owner)s, run_id = chosen.id, taken_at = clock_timestamp(),
-        expires_at = clock_timestamp() + %(ttl)s * interval '1 second'
-    FROM chosen WHERE job = %(job)s RETURNING token, owner
-)
-UPDATE jobs_run r
-SET outcome = 'running', token = locked.token, owner = locked.owner, attempt = attempt + 1,
-    started_at = clock_timestamp(), ended_at = NULL, reason = '', error_class = '',
-    done = NULL, total = NULL, counts = '{{}}'
-FROM chosen, locked WHERE r.id = chosen.id
-RETURNING r.id, r.job, r.scheduled_for, r.attempt, r.token
-"""
-CLAIM_DUE = CLAIM.format(condition="outcome = 'waiting' AND due_at <= clock_timestamp() ORDER BY scheduled_for")
-CLAIM_SLOT = CLAIM.format(condition="outcome = 'waiting' AND scheduled_for = %(slot)s")
-
-
-def claim_due_run(job: DeclaredJob, *, owner: str) -> ClaimedRun | None:
-    """Locks the job and starts its earliest due run. None if there is none or the lock is not free."""
-    with transaction.atomic():
-        return _claim(CLAIM_DUE, job, owner) if fetch_tuples(LOCK_IF_FREE, [job.name]) else None
-
-
-def claim_requested_run(job: DeclaredJob, slot: datetime, *, owner: str, by: str) -> ClaimedRun | None:
-    """Locks the job and runs this slot, even if it has run before. None if the lock is not free."""
-    with transaction.atomic():
-        if not fetch_tuples(LOCK_IF_FREE, [job.name]):
-            return None
-        request_runs(job.name, [slot], by=by)
-        return _claim(CLAIM_SLOT, job, owner, slot=slot)
-
-
-def _claim(sql: str, job: DeclaredJob, owner: str, **parameters: Any) -> ClaimedRun | None:
-    rows = fetch_tuples(sql, {"job": job.name, "owner": owner, "ttl": job.lock_ttl.total_seconds(), **parameters})
-    return ClaimedRun(*rows[0]) if rows else None
 
 
 # Inserts missing slots and restarts ended ones. Those that wait or run are left alone.

@@ -52,13 +52,13 @@ def requeue(
     error_class: str = "",
     reason: str = "",
     delay: float = 0,
-    counts_as_attempt: bool = True,
+    uses_attempt: bool = True,
 ) -> bool:
     """Makes the slot wait for another attempt in `delay` seconds and frees the lock. Returns whether it was still ours.
 
     An attempt that counts is kept in `earlier`. One that was stopped does not count.
     """
-    uncounted = 0 if counts_as_attempt else 1
+    uncounted = 0 if uses_attempt else 1
     return _end_run(
         REQUEUE, claimed, outcome=outcome, error_class=error_class, reason=reason, delay=delay, uncounted=uncounted
     )

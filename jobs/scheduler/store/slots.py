@@ -31,7 +31,10 @@ class SlotPlanning:
 
 
 def lock_for_planning(job: str) -> SlotPlanning | None:
-    """Locks the job until the transaction ends. None if another scheduler plans it, or if it is unknown or retired."""
+    """Locks the job until the transaction ends.
+
+    Returns None if another scheduler plans it, or if it is unknown or retired.
+    """
     rows = fetch_tuples(
         "SELECT cron, zone, noted_until, paused_at IS NOT NULL,"
         " (SELECT scheduled_for FROM jobs_run r WHERE r.job = j.name AND r.outcome = 'running')"

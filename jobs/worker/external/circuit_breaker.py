@@ -59,7 +59,7 @@ class CircuitBreaker:
         return CircuitState.HALF_OPEN if self._state.may_probe(self._database_time()) else CircuitState.OPEN
 
     def take_probe(self) -> int | None:
-        """Returns the probe's token if we may make it. Give it back with `failed`, `succeeded` or `release`."""
+        """Returns the probe's token if we may make it. End the probe with `failed`, `succeeded` or `release`."""
         token = random.getrandbits(62)  # only tells the workers apart
         self._change(
             lambda state, now: state.with_probe(token, now) if state.is_open and state.may_probe(now) else state
@@ -67,7 +67,7 @@ class CircuitBreaker:
         return token if self._state.probe_token == token else None
 
     def release(self, token: int) -> None:
-        """Gives the probe back, as there was no message to make it with."""
+        """Releases the probe, as there was no message to make it with."""
         self._change(lambda state, now: state.without_probe(token))
 
     def failed(self, reason: str, *, retry_after: float, token: int | None) -> float:

@@ -27,7 +27,7 @@ class ShortageLimit:
             self._halved_to, self._halved_at = max(in_use // 2, 1), at
 
     def concurrency(self, now: float) -> int | None:
-        """Returns None if there is no shortage."""
+        """Returns how many effects may run at once during a shortage, or None if there is none."""
         steps = int(min((now - self._halved_at) / GROWTH_SECONDS, GROWTH_STEPS))
         allowed = self._halved_to + steps * math.ceil(self._at_once / GROWTH_STEPS)
         return allowed if allowed < self._at_once else None

@@ -1,4 +1,4 @@
-"""Claims the messages of one subscription whose effects happen outside our Postgres, as far as there is room.
+"""Claims the messages of one subscription with external side effects, as far as there is room.
 
 Guarantee: it takes an expired lease only when it has reached the database without a break for half a lease. After an
 outage, all leases have expired, and their workers get this time to reconnect and renew them.
@@ -60,7 +60,7 @@ class Contact:
 
 
 class ExternalConsumer:
-    """Performs the effects of one subscription outside our Postgres, several at a time."""
+    """Performs the external side effects of one subscription, several at a time."""
 
     def __init__(self, poller: Poller, route: Route, host: Host) -> None:
         self.poller = poller
@@ -90,7 +90,7 @@ class ExternalConsumer:
         return ProcessRunner(self.route, handler, wake, on_refusal, host.start_child)
 
     def _note_refusal(self, refusal: RefusedConnection) -> None:
-        """Is called in the thread of an effect that waits for a connection. What is counted here opens an alarm."""
+        """Counts a refused connection, which opens an alarm. Runs in the thread of the effect that waits for it."""
         worker_counters.count_refused_connection(self.subscription, refusal.reason)
         if refusal.is_shortage and refusal.is_first:
             self._shortage.note_refusal(time.monotonic(), running=self.executor.count)
@@ -111,9 +111,9 @@ class ExternalConsumer:
         until_next_poll = self.poller.poll()
         controls = self.poller.controls(self.subscription)
         free = self._free_slots(controls)
-        # A worker whose tasks turn out long must not prefetch again what it has just put back.
-        ahead = self._room_ahead(free, controls) if free or ended else 0
-        if not free and not ahead:
+        # A worker whose tasks turn out long must not prefetch again what it has just requeued.
+        prefetch = self._room_to_prefetch(free, controls) if free or ended else 0
+        if not free and not prefetch:
             self.executor.wait_for_any(longest)
             return 0.0
         idle_wait = 0.0 if ended else min(until_next_poll, longest) if self.executor.count else until_next_poll
@@ -134,7 +134,7 @@ class ExternalConsumer:
         try:
             if is_probe and not self.executor.breaker.take_probe():
                 return 0.0  # another worker has it, and the circuit is open for us the next time
-            has_more = self._claim(partition, 1 if is_probe else free, ahead, controls, is_probe=is_probe)
+            has_more = self._claim(partition, 1 if is_probe else free, prefetch, controls, is_probe=is_probe)
         finally:
             self.partitions.release(partition, has_more=has_more)
         self.executor.begin_and_settle()
@@ -158,21 +158,21 @@ class ExternalConsumer:
             self._shortage.note_refusal(outage.out_of_connections_at, running=self.executor.count)
         return self.executor.free_slots(self._concurrency(controls))
 
-    def _room_ahead(self, free: int, controls: Subscription) -> int:
-        """Returns how many messages to prefetch. None under a lowered limit, or while a suspect needs a free slot."""
+    def _room_to_prefetch(self, free: int, controls: Subscription) -> int:
+        """Returns how many messages to prefetch: 0 under a lowered limit, or while a suspect needs a free slot."""
         is_limited = self._concurrency(controls) is not None or self.host.mode is Mode.ISOLATED
         if is_limited or self._with_suspects or not self.partitions.has_work():
             return 0
-        return self._runner.room_ahead(free, self.executor.count)
+        return self._runner.room_to_prefetch(free, self.executor.count)
 
     def _concurrency(self, controls: Subscription) -> int | None:
         """Returns the lower of the operator's limit and that of a shortage of connections, if there is any."""
         limits = (controls.concurrency, self._shortage.concurrency(time.monotonic()))
         return min((limit for limit in limits if limit is not None), default=None)
 
-    def _claim(self, partition: Partition, free: int, ahead: int, controls: Subscription, *, is_probe: bool) -> bool:
+    def _claim(self, partition: Partition, free: int, prefetch: int, controls: Subscription, *, is_probe: bool) -> bool:
         """Claims new messages, or one suspect. Returns whether to look at the partition again at once."""
-        allowed = limit_to_rate(partition, free + ahead, controls)
+        allowed = limit_to_rate(partition, free + prefetch, controls)
         count = min(allowed, free)
         is_isolated = self.host.mode is Mode.ISOLATED
         takes_suspect = (is_isolated or partition in self._with_suspects) and self._contact.is_steady()

@@ -1,4 +1,4 @@
-"""Defines an effect outside our Postgres, from its claim until it is settled.
+"""Defines an external side effect, from its claim until it is settled.
 
     CLAIMED ──prepare──▶ RUNNING ──perform──▶ FINISHED ──record──▶ acknowledged
        └───────────────────┴──▶ FAILED ──▶ retried or dead-lettered

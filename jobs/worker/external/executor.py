@@ -1,4 +1,4 @@
-"""Takes effects outside our Postgres through their stages (effects.py): prepares, performs and settles them.
+"""Takes external side effects through their stages (effects.py): prepares, performs and settles them.
 
 Guarantee: no transaction is open while an effect happens. A finished effect is settled (acknowledged, entered in the
 ledger, recorded) at once. If that fails, its result and its lease are kept, and only the settling is tried again.
@@ -110,7 +110,7 @@ class ExternalExecutor:
             if message.type not in self.route.message_types:
                 unknown.append(effect)
             elif self.route.is_beyond_limit(message):
-                effect.fail(failures.WorkerCrashError(self.route.receive_limit_of(message)))
+                effect.fail(failures.WorkerCrashError(self.route.attempt_limit_of(message)))
             elif message.event_id in claim.processed:
                 effect.finish()
             elif message.event_id in begun:  # such as a repeated redrive: it waits until the ledger has the first
@@ -224,12 +224,12 @@ class ExternalExecutor:
         return count, fresh
 
     def _retry_record(self, effect: Effect, error: BaseException, *, counts: bool) -> None:
-        """Plans the next try after `record` has failed. It has as many tries as a message has receives."""
+        """Plans the next try after `record` has failed. It has as many tries as a message has attempts."""
         effect.error = error
         effect.failed_records += counts
         decision: Retry | DeadLetter.Cause = Retry(BUSY_SECONDS)
         if counts or time.monotonic() - effect.began_at > settings.OUTAGE_RETRY_PERIOD.total_seconds():
-            tries = effect.failed_records if counts else self.route.receive_limit_of(effect.message)
+            tries = effect.failed_records if counts else self.route.attempt_limit_of(effect.message)
             decision = failures.decide(self.route, effect.message, error, tries=tries)
         if effect.future is None or not isinstance(decision, Retry):  # without an effect, it is an ordinary failure
             effect.fail(error)
@@ -298,7 +298,7 @@ class ExternalExecutor:
             effect.has_lease = effect.message.id in renewed
 
     def requeue_unfinished(self) -> None:
-        """Settles what has ended, and puts the rest back uncharged. Leaves what hangs to the end of its lease."""
+        """Settles what has ended, and requeues the rest without using an attempt. What hangs keeps its lease."""
         hangs = self._activity.find_hung()
         self._activity.cut()  # the consumer's transaction may have locked deliveries
         self._runner.stop()
@@ -321,14 +321,14 @@ class ExternalExecutor:
             elif self.handler.may_repeat and not hangs:  # a `record` that hangs would stop one worker after another
                 failures.requeue_unfinished(effect.claim, self.route, effect.message, effect.error)
                 self._forget([effect])
-            else:  # its result ends with this process, and putting it back would repeat it
+            else:  # its result ends with this process, and requeueing it would repeat it
                 effect.fail(effect.error or StoppedError("the worker stopped before `record` had returned"))
         for effect in self._in(Stage.FAILED):
             self._settle_failed(effect)
         self.breaker.release_probe()
 
     def _record_a_last_time(self) -> None:
-        """Tries to record the results, unless a handler hangs: it might hang again, and leave no time to give back."""
+        """Tries to record the results, unless a handler hangs: it might hang again, and leave no time to requeue."""
         if self._in(Stage.FINISHED) and self._activity.leaves_handler_within(AFTER_CUT_SECONDS):
             self._record_until = time.monotonic() + LAST_TRY_SECONDS
             self._record_in_groups(self._in(Stage.FINISHED))
@@ -390,9 +390,9 @@ def renewal_seconds() -> float:
 
 
 def _is_to_blame(group: list[Effect], *, disconnected: bool) -> bool:
-    """Separates the effects of a call that has failed. Returns whether the failure is that of the only one.
+    """Marks the effects of a failed call to go alone from now on. Returns whether a single one is to blame.
 
-    A lost connection is its failure only the second time, as the cause is almost always elsewhere.
+    It is to blame for a lost connection only the second time, as the cause is almost always elsewhere.
     """
     was_alone = group[0].alone
     for effect in group:
@@ -401,7 +401,10 @@ def _is_to_blame(group: list[Effect], *, disconnected: bool) -> bool:
 
 
 def _is_busy(error: BaseException) -> bool:
-    """Returns whether an error is the database's and says nothing about `record`. A statement that is too slow does."""
+    """Returns whether an error is the database's and says nothing about `record`.
+
+    A statement that is too slow is the fault of `record`.
+    """
     return database_is_unavailable(error) and sqlstate(error) != QUERY_CANCELED
 
 

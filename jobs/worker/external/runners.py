@@ -13,17 +13,17 @@ class Runner(Protocol):
     def free_slots(self, allowed: int) -> int:
         """Returns how many of the effects that the limits allow can start now."""
 
-    def room_ahead(self, free: int, unsettled: int) -> int:
+    def room_to_prefetch(self, free: int, unsettled: int) -> int:
         """Returns how many messages a claim may take beyond the `free` slots."""
 
     def begin(self, tasks: list[tuple[Effect, Any]]) -> None:
         """Gives each effect a future for what `perform` makes of its task."""
 
     def note_claim(self, seconds: float) -> None:
-        """Is called after each claim, with the time that it took to claim and begin its messages."""
+        """Notes how long it took to claim and begin the messages of a claim."""
 
     def requeue_not_begun(self, running: list[Effect]) -> list[Effect]:
-        """Puts the messages back that were claimed ahead and will not begin here. Returns their effects."""
+        """Requeues the prefetched messages that will not begin here. Returns their effects."""
 
     def stop_cancelled(self, event_id: str) -> None:
         """Stops the effect of a cancelled message, if it can. Any thread may call it."""
@@ -35,7 +35,7 @@ class Runner(Protocol):
         """Returns whether the runner has ended a failed effect for a reason that is not the effect's own."""
 
     def conclude(self, effect: Effect) -> None:
-        """Is called when the executor has done with an effect."""
+        """Ends the runner's part in an effect, when the executor has done with it."""
 
     def find_overdue(self, running: list[Effect]) -> list[Effect]:
         """Returns the effects that have passed their time limit and cannot be stopped."""

@@ -45,7 +45,7 @@ class ThreadRunner:
     def free_slots(self, allowed: int) -> int:
         return allowed
 
-    def room_ahead(self, free: int, unsettled: int) -> int:
+    def room_to_prefetch(self, free: int, unsettled: int) -> int:
         return 0
 
     def begin(self, tasks: list[tuple[Effect, Any]]) -> None:
@@ -55,7 +55,7 @@ class ThreadRunner:
             future.add_done_callback(lambda _: self._on_change())
 
     def _perform(self, effect: Effect, task: Any) -> Any:
-        """Runs in a thread of the pool."""
+        """Performs an effect, in a thread of the pool."""
 
         def release_slot() -> None:
             effect.has_slot = False

@@ -19,7 +19,7 @@ SLOW_SECONDS = 1.0  # a consumer that is in a handler for longer does not count 
 
 
 class ConsumerGroup:
-    """The consumers of all subscriptions with effects in Postgres, or of one with effects outside it."""
+    """The consumers of all subscriptions with effects in Postgres, or of one with external side effects."""
 
     def __init__(self, subscriptions: dict[int, Route], count: int, host: Host) -> None:
         self.partitions = PartitionTracker()
@@ -50,7 +50,10 @@ class ConsumerGroup:
         thread.start()
 
     def adjust_spares(self) -> None:
-        """Adds a consumer for the other subscriptions if slow handlers occupy all. It ends when one is free again."""
+        """Adds a consumer for the other subscriptions if slow handlers occupy all.
+
+        It ends when another is free again.
+        """
         ended = [each for each, thread in self.threads.items() if each not in self.consumers and not thread.is_alive()]
         self._applied_by_spares += sum(spare.applied for spare in ended)
         self.threads = {consumer: thread for consumer, thread in self.threads.items() if consumer not in ended}
@@ -59,7 +62,7 @@ class ConsumerGroup:
             self._start(TransactionalConsumer(self.poller, self.host, is_spare=True), lambda: _are_slow(occupied))
 
     def close(self) -> None:
-        """Ends the idle threads and children of outside effects."""
+        """Ends the idle threads and children of external side effects."""
         for consumer in self.consumers:
             if isinstance(consumer, ExternalConsumer):
                 consumer.executor.close()
@@ -90,7 +93,7 @@ def groups(names: Iterable[str] | None, count: int, host: Host) -> list[Consumer
 
 
 def groups_for_drain(names: Iterable[str] | None, host: Host) -> tuple[list[ConsumerGroup], list[ConsumerGroup]]:
-    """Like `groups`, with one consumer each. The second list has the routes that are drained last."""
+    """Returns groups as `groups` does, with one consumer each. The second list has the routes that are drained last."""
     chosen = _choose_routes(names)
     first = {pk: route for pk, route in chosen.items() if not route.drains_last}
     last = {pk: route for pk, route in chosen.items() if route.drains_last}

@@ -16,7 +16,7 @@ log = structlog.get_logger(__name__)
 
 
 def import_task_modules(subscriptions: Collection[str] = ()) -> None:
-    """Does nothing unless one of these subscriptions, by default of all, runs tasks."""
+    """Imports the modules that define tasks, if one of these subscriptions, by default of all, runs tasks."""
     routes = [route for name, route in load_routes().items() if name in subscriptions or not subscriptions]
     if not any(is_task(type_) for route in routes for type_ in route.message_types):
         return

@@ -32,7 +32,10 @@ class ReporterWatchdog:
         self._answered_at = float("-inf")  # of the last probe
 
     def connections_hang(self) -> bool:
-        """Never waits. The worker's main thread calls it every second."""
+        """Returns whether the worker's connections hang.
+
+        It never waits, since the main thread calls it every second.
+        """
         self._probe_activity.cut_if_stuck()
         busy_since = self._reporter.busy_since
         if busy_since is None:

@@ -1,8 +1,8 @@
 """Runs a worker process with its consumers. `manage.py run_worker` starts one; any number can run on any host.
 
-After SIGTERM or SIGINT it takes no more messages, finishes what it can within settings.WORKER_GRACE, and gives the rest
-back uncharged. A second Ctrl-C ends that grace. The main thread sends heartbeats to the supervisor, and stops the
-worker if a handler or its connections hang.
+After SIGTERM or SIGINT it takes no more messages, finishes what it can within settings.WORKER_GRACE, and requeues the
+rest without using an attempt. A second Ctrl-C ends that grace. The main thread sends heartbeats to the supervisor,
+and stops the worker if a handler or its connections hang.
 """
 
 from __future__ import annotations
@@ -49,12 +49,12 @@ REQUEUE_SECONDS = 4.0  # after that
 # The grace of a worker that has to be replaced. It is short, because no new worker starts meanwhile.
 FAULT_GRACE_SECONDS = 3.0
 ISOLATED_IDLE_POLLS = 3  # an isolated process ends after so many poll intervals without a suspect
-# Exit codes: not all could be given back, a handler or connection hangs, a consumer or the launcher ended by itself.
+# Exit codes: not all could be requeued, a handler or connection hangs, a consumer or the launcher ended by itself.
 NOT_REQUEUED, HUNG, CONSUMER_ENDED = 1, 70, 71
 
 
 class Worker:
-    """A worker process. `run` returns the exit code; threads of effects that were given back may still run then."""
+    """A worker process. `run` returns the exit code; threads of effects that were requeued may still run then."""
 
     def __init__(
         self,
@@ -149,7 +149,7 @@ class Worker:
         return False
 
     def _stop(self, *, after_fault: bool) -> list[str]:
-        """Waits for the consumers, then gives back what they still have. Returns the threads that could not."""
+        """Waits for the consumers, then requeues what they still have. Returns the threads that could not."""
         grace = min(settings.WORKER_GRACE.total_seconds(), FAULT_GRACE_SECONDS if after_fault else math.inf)
         log.info("worker.stopping", grace_seconds=grace)
         ends_at = time.monotonic() + grace
@@ -162,7 +162,7 @@ class Worker:
         while join(working, min(HURRY_SECONDS, ends_at - time.monotonic()), self._watch):
             if self._is_hurried or time.monotonic() >= ends_at:
                 break
-        if not after_fault:  # or systemd would kill its processes while they give back
+        if not after_fault:  # or systemd would kill its processes while they requeue
             self._wait_for_isolated(until=ends_at + 2 * LAST_ROUND_SECONDS)
         self._host.grace_over.set()
         join(working, LAST_ROUND_SECONDS, self._heartbeat.beat)
@@ -243,7 +243,7 @@ class Worker:
 
 
 def _handle_suspects(limits: ChildLimits, subscription: str, heartbeat: Heartbeat) -> int:
-    """Runs in an isolated process."""
+    """Handles a subscription's suspects, in an isolated process. Returns the exit code."""
     return Worker([subscription], heartbeat, Mode.ISOLATED, limits).run()
 
 

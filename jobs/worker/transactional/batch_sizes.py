@@ -78,7 +78,10 @@ class TimedBatch(list[Message]):
             yield message
 
     def before_statement(self, execute: Callable[..., Any], *statement: Any) -> Any:
-        """Is an execute wrapper for Django. It raises only once, so that savepoints can be rolled back."""
+        """Stops a batch that is past its deadline, as an execute wrapper for Django.
+
+        It raises only once, so that savepoints can be rolled back.
+        """
         if not self.was_stopped and time.monotonic() > self._deadline:
             self._stop()
         return execute(*statement)

@@ -187,6 +187,7 @@ class TransactionalConsumer:
         return self._executor is None
 
     def requeue_unfinished(self) -> None:
-        """Postgres rolls the batch back when the process ends. Unless it hangs, nobody should take that for a crash."""
+        """Clears the marker of the current batch, unless that hangs."""
+        # Postgres rolls the batch back when the process ends, and nobody should take that for a crash.
         if (batch := self._current_batch()) and not self.find_hung():
             markers.clear(batch.partition)

@@ -118,7 +118,7 @@ class BatchExecutor:
         if any(message.type not in self.route.message_types for message in messages):
             raise UnknownTypeError
         if used_up := next(filter(self.route.is_beyond_limit, messages), None):
-            raise WorkerCrashError(self.route.receive_limit_of(used_up))
+            raise WorkerCrashError(self.route.attempt_limit_of(used_up))
         fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
         if batch.fresh is not None:
             ledger.record_suppressed(self.route.name, messages, batch.fresh)
@@ -168,7 +168,7 @@ class BatchExecutor:
         return 0
 
     def _fail(self, batch: Batch, error: BaseException) -> list[int]:
-        """Settles a message that failed alone. Otherwise returns the sizes of the halves to try."""
+        """Settles a message that failed alone, or returns the sizes of the halves of a larger batch to try next."""
         messages, name = batch.messages, self.route.name
         if batch.missing:
             log.warning("lease.lost", subscription=name, detail=str(error))

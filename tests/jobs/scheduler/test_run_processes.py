@@ -52,6 +52,6 @@ def test_a_run_that_was_taken_away_before_its_process_began_does_nothing(schedul
     held = Held()
     scheduler(only(schedule, "nightly"), held).step(T)
     ((nightly, run),) = held.runs
-    assert store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
+    assert store.requeue(run.claimed, SlotOutcome.WAITING, uses_attempt=False)
     assert run_processes._run_if_ours(nightly, run.claimed) == 0
     assert (run_of("nightly").outcome, chunks()) == ("waiting", [])

@@ -2,7 +2,7 @@
 
 import pytest
 
-from jobs.worker.external.children.pace import Pace, TaskTimes, count_ahead, count_children
+from jobs.worker.external.children.pace import Pace, TaskTimes, count_children, count_prefetch
 
 COMPUTES, WAITS, IS_SLOW = TaskTimes(0.001, 0.0009), TaskTimes(0.003, 0.0005), TaskTimes(1.0, 1.0)
 
@@ -12,7 +12,7 @@ COMPUTES, WAITS, IS_SLOW = TaskTimes(0.001, 0.0009), TaskTimes(0.003, 0.0005), T
     [([], 0), ([IS_SLOW] * 8, 0), ([COMPUTES], 2), ([COMPUTES] * 30, 60), ([TaskTimes(0.05, 0.0)] * 30, 16)],
 )
 def test_a_claim_looks_ahead_only_as_far_as_recent_tasks_vouch_for(recent: list[TaskTimes], ahead: int) -> None:
-    assert count_ahead(recent, free_slots=8) == ahead
+    assert count_prefetch(recent, free_slots=8) == ahead
 
 
 @pytest.mark.parametrize(

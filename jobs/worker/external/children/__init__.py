@@ -4,7 +4,7 @@
        └───────────────────────┘ a channel for each task that can run at once
 
 handler     declares what children do for a subscription
-runner      assigns the executor's effects, and puts back those that were prefetched in vain
+runner      assigns the executor's effects, and requeues those that were prefetched in vain
 pace        decides how many tasks to prefetch, and how many children to use
 pool        hands tasks to slots, which start with the work and end when they are idle
 slot        sends one request at a time to a child, and watches the time limit; line is its end of the channel

@@ -101,7 +101,8 @@ def run_child(limits: ChildLimits, session_tag: str, door_file: int, stacks_file
 
 
 def _leave_stopping_to_the_worker() -> None:
-    """Only notes the SIGTERM that systemd sends to every process of a service. It does end what a task starts."""
+    """Makes a child note SIGTERM and go on. The signal still ends the processes that a task starts."""
+    # systemd sends it to every process of a service.
     signal.signal(signal.SIGTERM, lambda *_: sigterm.note())
     os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
 

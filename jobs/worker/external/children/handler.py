@@ -19,7 +19,7 @@ class InChildren(External):
     record_statement  replaces `record`: returns the SQL for these results, so that settling takes one round trip
     threads           how many of the `at_once` effects share a child
     runs_alone        says of what `prepare` returned that it needs a child to itself, whatever `threads` says
-    undo_prepare      is called in the transaction that puts back messages whose effects never began
+    undo_prepare      is called in the transaction that requeues messages whose effects never began
     find_cancelled    returns the event ids of those messages that were cancelled since their claim
     log_failure       logs an error that the child could not log, such as its own death
     conclude          is called after the commit that has acknowledged or dead-lettered a message, with the error if

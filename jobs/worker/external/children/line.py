@@ -35,7 +35,7 @@ class ChildLine:
         self._thread_id = ready.thread_id
 
     def send(self, request: object) -> bool:
-        """Returns False if the child has died."""
+        """Sends a request. Returns False if the child has died."""
         try:
             self._channel.send(request)
         except ConnectionError:
@@ -54,7 +54,7 @@ class ChildLine:
         return self._channel.has_buffered() or bool(self._poll(self._channel.data, deadline))
 
     def receive(self, deadline: float) -> Any:
-        """Raises TimeoutError, or EOFError or ConnectionError if the child has ended."""
+        """Returns the child's next object. Raises TimeoutError, or EOFError or ConnectionError if it has ended."""
         if not self._channel.has_buffered():
             readable = self._poll(self._channel.data, deadline)
             if not readable:

@@ -12,9 +12,9 @@ from collections.abc import Sequence
 from statistics import fmean, median_low
 from typing import NamedTuple
 
-# A task that has not begun so long after its claim is put back. With less, a busy host would find no task quick.
-AHEAD_SECONDS = 0.25
-PLANNED_SECONDS = AHEAD_SECONDS / 2  # the work that a child gets at once
+# A task that has not begun so long after its claim is requeued. With less, a busy host would find no task quick.
+PREFETCH_SECONDS = 0.25
+PLANNED_SECONDS = PREFETCH_SECONDS / 2  # the work that a child gets at once
 QUICK_SECONDS = 0.015  # on average
 RECENT_TASKS = 64
 RECENT_CLAIMS = 5
@@ -53,7 +53,7 @@ class Pace:
 
     def count_batched(self, free_slots: int) -> int:
         """Returns how many quick tasks to prefetch."""
-        return count_ahead(list(self._in_a_row), free_slots)
+        return count_prefetch(list(self._in_a_row), free_slots)
 
     def take_batched(self) -> list[TaskTimes]:
         """Returns the tasks that `count_batched` went by, and forgets them: each vouches for one claim."""
@@ -70,7 +70,7 @@ class Pace:
         return min(needed, in_time)
 
 
-def count_ahead(recent: Sequence[TaskTimes], free_slots: int) -> int:
+def count_prefetch(recent: Sequence[TaskTimes], free_slots: int) -> int:
     """Returns how many tasks would begin in time after those that find a free slot."""
     if not recent:
         return 0
@@ -79,7 +79,7 @@ def count_ahead(recent: Sequence[TaskTimes], free_slots: int) -> int:
 
 
 def count_children(recent: Sequence[TaskTimes], *, tasks: int, free_slots: int, cores: int) -> int:
-    """Returns how many of the free slots are worth using for tasks that were claimed ahead.
+    """Returns how many of the free slots are worth using for tasks that were prefetched.
 
     Quick tasks that mostly compute gain nothing from more children than cores, and lose a third by the switches between
     them. Waiting for a core looks like waiting for a server, so a quarter of the recent tasks is evidence enough.

@@ -110,7 +110,7 @@ class ChildPool:
             self._on_change()
 
     def release(self, future: Future[Any], *, conclude: bool) -> bool:
-        """Lets the slot go on that waits until this effect is settled. Returns False if none does."""
+        """Releases the slot that waits for this effect to be settled. Returns False if no slot does."""
         with self._changed:
             verdict = self._held.pop(future, None)
         if verdict:
@@ -173,7 +173,7 @@ class ChildPool:
         self._busy[slot] = first
 
     def _serve(self, slot: ChildSlot, assignment: Assignment | None) -> None:
-        """Runs in the slot's thread, as do the methods below."""
+        """Works through a slot's assignments. It runs in the slot's thread, as do the methods below."""
         while assignment:
             if isinstance(assignment.request, PerformRequest):
                 self._perform(slot, assignment, assignment.request)
@@ -243,7 +243,7 @@ class ChildPool:
             Context().run(self._handler.log_failure, message, error)  # without the consumer's breadcrumbs
 
     def _next_assignment(self, slot: ChildSlot) -> Assignment | None:
-        """Returns the next one, or None when the slot is to end."""
+        """Returns the slot's next assignment, or None when the slot is to end."""
         with self._changed:
             self._busy.pop(slot, None)
             self._changed.notify_all()

@@ -57,7 +57,7 @@ class ChildProcess:
             self._files = ours.pop_all()
 
     def enter(self) -> bool:
-        """Takes one of its places, if it can. Give it back with `leave`."""
+        """Takes one of the child's places, if it can. Free it with `leave`."""
         with self._lock:
             if self.is_spent or self._users == self._threads or self.leader.ends_within(0):
                 return False
@@ -65,7 +65,10 @@ class ChildProcess:
             return True
 
     def open_channel(self, until_ready: ExitStack) -> ChildChannel:
-        """Close `until_ready` when the child has answered: macOS can lose a descriptor that is closed on its way."""
+        """Opens a channel to the child.
+
+        Close `until_ready` when the child has answered: macOS can lose a descriptor that is closed on its way.
+        """
         data, their_data = socket_pair()
         until_ready.enter_context(their_data)
         bell, their_bell = socket_pair()

@@ -1,9 +1,9 @@
 """Performs the effects of an InChildren handler in child processes, and prefetches as many as pace.py decides.
 
-What has not begun after AHEAD_SECONDS is put back for any worker, uncharged.
+What has not begun after PREFETCH_SECONDS is requeued for any worker, without using an attempt.
 
-Guarantee: only a first receive is claimed ahead, and only if another would follow it. So if the worker dies, a message
-that has only waited here does not become a dead letter for that.
+Guarantee: a message is prefetched only on its first attempt, and only if another would follow. So if the worker dies, a
+message that has only waited here does not become a dead letter for that.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from jobs.worker.external.children.protocol import ConcludeRequest, PerformReque
 from jobs.worker.external.effects import Effect, Stage, in_groups
 
 CORES = os.cpu_count() or 1
-MOST_CLAIMED = 64  # with those that run. If the worker dies, each of them loses a receive and waits for its lease
+MOST_CLAIMED = 64  # with those that run. If the worker dies, each of them loses an attempt and waits for its lease
 
 
 class ProcessRunner:
@@ -58,8 +58,8 @@ class ProcessRunner:
     def free_slots(self, allowed: int) -> int:
         return min(allowed, self._children.free_slots())
 
-    def room_ahead(self, free: int, unsettled: int) -> int:
-        if self._route.receive_limit == 1:
+    def room_to_prefetch(self, free: int, unsettled: int) -> int:
+        if self._route.attempt_limit == 1:
             return 0
         if self._pace.are_quick():
             wanted = self._pace.count_batched(free)
@@ -91,13 +91,13 @@ class ProcessRunner:
         return pace.count_children(recent, tasks=len(effects), free_slots=free, cores=CORES)
 
     def _may_all_wait(self, messages: list[Message]) -> bool:
-        """Returns whether this is the first receive of each message, and another would follow it."""
-        usual_limit = self._route.receive_limit  # reading the setting for each message costs a twentieth of a claim
+        """Returns whether this is the first attempt of each message, and another would follow it."""
+        usual_limit = self._route.attempt_limit  # reading the setting for each message costs a twentieth of a claim
         limits = [int(message.attributes.get(OWN_MAX_ATTEMPTS, usual_limit)) for message in messages]
         return min(limits) > 1 and all(message.receive_count == 1 for message in messages)
 
     def _assign(self, tasks: list[tuple[Effect, Any]], *, alone: bool = False) -> Assignment:
-        begin_by = time.monotonic() + pace.AHEAD_SECONDS
+        begin_by = time.monotonic() + pace.PREFETCH_SECONDS
         request = PerformRequest(self._route.name, [(effect.message, task) for effect, task in tasks], begin_by)
         futures: dict[Effect, Future[Any]] = {effect: Future() for effect, _ in tasks}
         assignment = Assignment(request, deque((effect.message, future) for effect, future in futures.items()), alone)
@@ -146,8 +146,10 @@ class ProcessRunner:
     def wait_for_all(self, running: list[Effect], seconds: float) -> None:
         """Waits for the effects of the last claim if they are quick, and longer if it has prefetched."""
         if self._pace.are_quick():
-            is_ahead = len(running) > self._handler.at_once
-            self._children.wait_for(self._last_assignments, max(seconds, pace.PLANNED_SECONDS) if is_ahead else seconds)
+            has_prefetched = len(running) > self._handler.at_once
+            self._children.wait_for(
+                self._last_assignments, max(seconds, pace.PLANNED_SECONDS) if has_prefetched else seconds
+            )
         self._last_assignments = []
 
     def stop(self) -> None:

@@ -45,7 +45,10 @@ class ChildSlot:
         self.is_interrupted = False  # by the worker's stop: no further request begins
 
     def perform(self, request: PerformRequest, on_late: Callable[[], None], *, alone: bool) -> Iterator[ChildAnswer]:
-        """Yields the answers. Calls `on_late` when no task after the next unanswered one can begin any more."""
+        """Has a child perform a request's tasks, and yields its answers.
+
+        Calls `on_late` when no task after the next unanswered one can begin any more.
+        """
         if alone or self.is_spent:
             self.close()
         line = self._send(request, alone=alone, late_at=request.begin_by, on_late=on_late)
@@ -59,7 +62,7 @@ class ChildSlot:
         self._wait_for_end(line)
 
     def conclude(self, request: ConcludeRequest) -> None:
-        """Asks the child that has performed the message, even if it is spent. If it has died, a new one."""
+        """Has the child that performed a message conclude it, even if it is spent, or a new child if it has died."""
         self._wait_for_end(self._send(request, alone=False, late_at=0.0, on_late=lambda: None))
 
     @property
@@ -72,7 +75,7 @@ class ChildSlot:
             line.ring()
 
     def kill_child(self) -> None:
-        """Any thread may call it."""
+        """Kills the slot's child, if it has one. Any thread may call it."""
         if line := self._line:
             line.child.kill()
 
@@ -108,7 +111,7 @@ class ChildSlot:
     def _next_answer(
         self, line: ChildLine, limit: timedelta, *, late_at: float, on_late: Callable[[], None]
     ) -> ChildAnswer | None:
-        """Returns None at the end of the request."""
+        """Returns the child's next answer, or None at the end of the request."""
         deadline = time.monotonic() + limit.total_seconds()
         try:
             while True:
