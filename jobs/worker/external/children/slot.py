@@ -45,7 +45,7 @@ class ChildSlot:
         self.is_interrupted = False  # by the worker's stop: no further request begins
 
     def perform(self, request: PerformRequest, on_late: Callable[[], None], *, alone: bool) -> Iterator[ChildAnswer]:
-        """Has a child perform a request's tasks, and yields its answers.
+        """Sends a request to the child, and yields its answers.
 
         Calls `on_late` when no task after the next unanswered one can begin any more.
         """
@@ -62,7 +62,7 @@ class ChildSlot:
         self._wait_for_end(line)
 
     def conclude(self, request: ConcludeRequest) -> None:
-        """Has the child that performed a message conclude it, even if it is spent, or a new child if it has died."""
+        """Asks the child that performed a message to conclude it, even if it is spent, or a new one if it has died."""
         self._wait_for_end(self._send(request, alone=False, late_at=0.0, on_late=lambda: None))
 
     @property
