@@ -57,7 +57,7 @@ UNKNOWN_HANDLER_DELAY = timedelta(seconds=30)
 # sustained load the pause doubles, up to NOTIFY_INTERVAL_LONGEST.
 NOTIFY_INTERVAL = timedelta(milliseconds=5)
 NOTIFY_INTERVAL_LONGEST = timedelta(milliseconds=40)  # that pause under sustained load
-# The pause between claims for effects outside Postgres, unless the last claim was full. It produces larger batches and
+# The pause between claims for external side effects, unless the last claim was full. It produces larger batches and
 # is shorter than a provider's response time.
 EXTERNAL_CLAIM_INTERVAL = timedelta(milliseconds=40)
 # Effects that finish within this time of their claim are settled together.

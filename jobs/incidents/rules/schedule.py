@@ -1,4 +1,8 @@
-"""Checks scheduled jobs: late, failing, stuck or slow."""
+"""Checks each scheduled job's heartbeat, and finds jobs that are failing, stuck or slow.
+
+A job's heartbeat is its latest completed run. If that is older than the job's limit (`Job.heartbeat`), the alarm
+`job-overdue` opens. So a job that never starts is noticed too, although it reports no error.
+"""
 
 from __future__ import annotations
 
