@@ -22,7 +22,7 @@ from jobs.processes.command import QueueCommand
 
 CLEAR = "\x1b[2J\x1b[H"
 HEAD = (
-    *("subscription", "state", "longest wait", "time to empty", "waiting", "in flight", "retrying"),
+    *("subscription", "state", "longest wait", "time to drain", "waiting", "in flight", "retrying"),
     *("in/min", "out/min", "p50", "p99", "delayed"),
 )
 TEXT_COLUMNS = 2  # these are aligned to the left, numbers to the right
@@ -115,7 +115,7 @@ def _cells(s: SubscriptionMetrics, *, is_served: bool) -> tuple[str, ...]:
 
 
 def _json_report(metrics: MetricsSnapshot, conditions: Sequence[Condition], level: HealthLevel) -> dict[str, Any]:
-    """Returns seconds and counts, and null for what does not exist."""
+    """Returns the report for JSON output: seconds and counts, and null for what does not exist."""
     return {
         "level": level.name.lower(),
         "at": metrics.now.isoformat(),
