@@ -141,6 +141,7 @@ class Delivery(models.Model):
     failures = models.JSONField(null=True)
     delayed = models.BooleanField(db_default=False)
     priority = models.SmallIntegerField(null=True, help_text="Only tasks have one.")
+    waits_for_key = models.BooleanField(null=True)  # see jobs/queue/parking.py
 
     class Meta:
         managed = False

@@ -9,6 +9,7 @@ settle          requeues failed deliveries, dead-letters them, and queues dead l
 scans           defines what a claim looks for, and what it has seen
 withdrawal      takes cancelled tasks out of the queue
 delays          keeps deliveries that wait for their time out of the way, and ends their wait
+parking         delays the tasks that wait for their key, and wakes them
 priorities      finds the tasks that go first
 ready           finds the partitions that have work; notifications tells workers of them at once
 progress        tells a handler whether another subscription has caught up

@@ -33,7 +33,8 @@ OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp
 REQUEUE = f"""
 UPDATE jobs_delivery d
 SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = %(delay)s > 0, lease_token = NULL,
-    receive_count = r.receives, first_received_at = coalesce(d.first_received_at, clock_timestamp()),
+    waits_for_key = NULL, receive_count = r.receives,
+    first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
                     ELSE {EARLIER.format(failures="d.failures", receive="r.received")}
                          || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())) END

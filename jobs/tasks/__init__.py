@@ -5,6 +5,7 @@ bulk            enqueues many calls at once
 atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
 options         lets a task declare its attempts, backoff and time limit, and that it is unique
 uniqueness      lets a call join the same task that waits; call_keys reads keys from arguments, also for the order
+one_at_a_time   lets a call wait while another one with its key is running
 periodic_tasks  lets a task declare its schedule
 cancelling      cancels tasks that wait or run
 routes          declares two subscriptions for each queue name

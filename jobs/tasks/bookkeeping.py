@@ -12,7 +12,7 @@ from django.utils import timezone
 from jobs.errors import NotAttemptedError, PostponedError
 from jobs.messages import Message, replace_unstorable
 from jobs.processes.registry import process_name
-from jobs.tasks import store, uniqueness
+from jobs.tasks import one_at_a_time, store, uniqueness
 from jobs.tasks.api import TaskResultStatus
 from jobs.tasks.store import TaskRow
 from jobs.worker.error_copies import traceback_of
@@ -33,13 +33,16 @@ class StartedTask(NamedTuple):
 def note_starts(messages: Sequence[Message]) -> list[StartedTask | None]:
     """Notes an attempt in the result of each message. Returns None for a task that was cancelled.
 
-    Raises PostponedError if a unique task may not start yet.
+    Raises PostponedError if a unique task may not start yet, or if a key is in use.
     """
     unique = uniqueness.only_unique(messages)
-    if not unique:
+    with_key = one_at_a_time.only_with_key(messages)
+    if not unique and not with_key:
         return _note_starts(messages)
     with transaction.atomic():
-        uniqueness.lock_to_start(unique)
+        one_at_a_time.take_keys(with_key)
+        if unique:
+            uniqueness.lock_to_start(unique)
         return _note_starts(messages)
 
 

@@ -11,12 +11,13 @@ from typing import Any, NamedTuple
 from django.utils.module_loading import import_string
 
 from jobs.messages import PRIORITY, NewMessage, new_event_id, replace_unstorable
+from jobs.tasks import one_at_a_time
 from jobs.tasks.api import Task, normalize_json
 from jobs.tasks.atomicity import atomicity_of
 from jobs.tasks.backport import invalid_task
-from jobs.tasks.call_keys import find_secret_positions, key_of
+from jobs.tasks.call_keys import find_secret_positions, key_of, shared_key
 from jobs.tasks.options import as_attributes, options_of
-from jobs.tasks.uniqueness import UNIQUE_KEY, unique_key
+from jobs.tasks.uniqueness import UNIQUE_KEY
 from jobs.worker.external.children.child import outside_limits
 
 
@@ -52,13 +53,23 @@ def write_call(call: TaskCall, queue: str) -> NewMessage:
         body["priority"] = int(task.priority)
     if secret_positions := find_secret_positions(task, len(args)):  # pages import no task to learn their names
         body["hidden_args"] = secret_positions
-    attributes = {PRIORITY: str(int(task.priority)), **as_attributes(options_of(task))}
-    if shared_key := unique_key(task, args, kwargs):
-        attributes[UNIQUE_KEY] = shared_key
-    atomicity, event_id = atomicity_of(task.func), new_event_id()
-    key = key_of(atomicity.ordered_by, task, args, kwargs) if atomicity and atomicity.ordered_by else None
-    subscription = subscription_name(task.backend, queue, is_atomic=atomicity is not None)
-    return NewMessage(message_type(subscription), event_id if key is None else str(key), body, event_id, attributes)
+    options = options_of(task)
+    attributes = {PRIORITY: str(int(task.priority)), **as_attributes(options)}
+    if unique_key := shared_key(options.unique, task, args, kwargs):
+        attributes[UNIQUE_KEY] = unique_key
+    subscription = subscription_name(task.backend, queue, is_atomic=atomicity_of(task.func) is not None)
+    event_id, key = new_event_id(), _message_key(task, args, kwargs)
+    return NewMessage(message_type(subscription), event_id if key is None else key, body, event_id, attributes)
+
+
+def _message_key(task: Task[..., Any], args: list[Any], kwargs: dict[str, Any]) -> str | None:
+    """Returns the key by which a call is ordered, or runs one at a time."""
+    atomicity = atomicity_of(task.func)
+    if atomicity and atomicity.ordered_by:
+        ordered_by = key_of(atomicity.ordered_by, task, args, kwargs)
+        return None if ordered_by is None else str(ordered_by)
+    key = shared_key(options_of(task).one_at_a_time, task, args, kwargs)
+    return None if key is None else one_at_a_time.PREFIX + key
 
 
 def read_call(body_text: str) -> TaskCall:

@@ -16,6 +16,7 @@ from jobs.conf import settings
 from jobs.messages import OWN_MAX_ATTEMPTS, OWN_RETRY_BACKOFF, OWN_TIME_LIMIT
 from jobs.subscriptions import MOST_RECEIVES
 from jobs.tasks.atomicity import Function, atomicity_of
+from jobs.tasks.call_keys import KeyOption
 
 LONGEST = timedelta(days=365)
 
@@ -27,7 +28,8 @@ class TaskOptions:
     max_attempts: int | None = None
     retry_backoff: timedelta | None = None
     time_limit: timedelta | None = None
-    unique: bool | str | Callable[..., object] = False
+    unique: KeyOption = False
+    one_at_a_time: KeyOption = False
 
 
 NO_OPTIONS = TaskOptions()
@@ -38,10 +40,17 @@ def task_options(
     max_attempts: int | None = None,
     retry_backoff: timedelta | None = None,
     time_limit: timedelta | None = None,
-    unique: bool | str | Callable[..., object] = False,
+    unique: KeyOption = False,
+    one_at_a_time: KeyOption = False,
 ) -> Callable[[Function], Function]:
     """Declares a task's options so that any backend accepts it. Put it below `@task`. Other backends ignore them."""
-    options = TaskOptions(max_attempts=max_attempts, retry_backoff=retry_backoff, time_limit=time_limit, unique=unique)
+    options = TaskOptions(
+        max_attempts=max_attempts,
+        retry_backoff=retry_backoff,
+        time_limit=time_limit,
+        unique=unique,
+        one_at_a_time=one_at_a_time,
+    )
 
     def mark(function: Function) -> Function:
         if not inspect.isfunction(function):
@@ -72,10 +81,11 @@ def find_mistake(task: Any) -> str | None:
     if options.time_limit and atomicity_of(task.func) and options.time_limit > settings.HANDLER_TIME_LIMIT:
         seconds = settings.HANDLER_TIME_LIMIT.total_seconds()
         return f"The time_limit of an atomic task can be at most HANDLER_TIME_LIMIT, {seconds:g} s."
-    if isinstance(options.unique, bool) or callable(options.unique):
-        return None
-    if options.unique not in list(inspect.signature(task.func).parameters):
-        return "unique must be True, the name of a parameter, or a function of the arguments."
+    if options.one_at_a_time and atomicity_of(task.func):
+        return "one_at_a_time is for ordinary tasks. For an atomic task, use @atomic(ordered_by=…)."
+    for name, by in {"unique": options.unique, "one_at_a_time": options.one_at_a_time}.items():
+        if not (isinstance(by, bool) or callable(by) or by in list(inspect.signature(task.func).parameters)):
+            return f"{name} must be True, the name of a parameter, or a function of the arguments."
     return None
 
 

@@ -16,7 +16,7 @@ import structlog
 from jobs.errors import ChildDiedError
 from jobs.messages import Message
 from jobs.queue.leases import RecordStatement
-from jobs.tasks import attempts, backport, store
+from jobs.tasks import attempts, backport, one_at_a_time, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.tasks.bookkeeping import StartedTask, class_path, note_failure, note_starts
 from jobs.tasks.results import build_result
@@ -36,6 +36,7 @@ def make_handler(*, processes: int, threads: int, time_limit: timedelta) -> InCh
         note_starts,
         partial(perform, time_limit=time_limit),
         record_statement=record_statement,
+        around_record=one_at_a_time.passing_keys_on,
         at_once=processes * threads,
         time_limit=time_limit,
         threads=threads,
@@ -76,7 +77,11 @@ def record_statement(results: Sequence[Performed | None]) -> RecordStatement:
 
 
 def record_failure(message: Message, error: BaseException, is_final: bool) -> None:
-    note_failure(message, error, is_final=is_final)
+    if isinstance(error, one_at_a_time.KeyInUseError):
+        one_at_a_time.wait_for_key(message)
+    else:
+        note_failure(message, error, is_final=is_final)
+        one_at_a_time.pass_keys_on([message])
 
 
 def announce(message: Message, error: BaseException | None) -> None:

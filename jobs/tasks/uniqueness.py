@@ -7,31 +7,13 @@ a batch of atomic tasks may need the rows that the caller has locked.
 
 from __future__ import annotations
 
-import hashlib
-import json
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from jobs.errors import PostponedError
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.messages import Message
-from jobs.tasks.call_keys import key_of, named_arguments
-from jobs.tasks.options import options_of
 
 UNIQUE_KEY = "jobs.unique_key"  # an attribute of the message
-
-
-def unique_key(task: Any, args: Sequence[Any], kwargs: Mapping[str, Any]) -> str | None:
-    """Returns what the calls have in common that count as the same, or None if this one is not unique."""
-    unique = options_of(task).unique
-    if unique is False:
-        return None
-    value = named_arguments(task, args, kwargs) if unique is True else key_of(unique, task, args, kwargs)
-    if value is None:
-        return None
-    as_stored = json.loads(json.dumps(value, default=str))  # where all keys are texts, and so can be sorted
-    text = json.dumps([task.backend, task.queue_name, task.module_path, as_stored], sort_keys=True)
-    return hashlib.sha256(text.encode()).hexdigest()
 
 
 # Skips a task that a worker is just starting.

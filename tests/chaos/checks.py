@@ -412,6 +412,7 @@ CHECKS: dict[str, Callable[[ClientHistory, FinalState], list[str]]] = {
         story.steady, facts.steady
     ),
     "healthy tasks begun again": lambda story, facts: steady.repeated_tasks(story.steady, facts.steady),
+    "tasks of one key at the same time": lambda story, facts: steady.overlapping_tasks(facts.steady),
     "tasks with a wrong error": lambda story, facts: steady.wrong_task_errors(story.steady, facts.steady),
     "healthy messages that waited for others": lambda story, facts: steady.held_up_messages(story.steady, facts.steady),
     "inversions within a wine or key": effects_out_of_order,

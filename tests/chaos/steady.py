@@ -41,6 +41,7 @@ class TaskNote(NamedTuple):
     kind: str
     worker: int
     attempt: int
+    key: str | None = None  # by which it runs one at a time
 
 
 class Wait(NamedTuple):
@@ -123,6 +124,18 @@ def wrong_task_errors(story: SteadyHistory, facts: SteadyState) -> list[str]:
         errors = [error for error in facts.task_errors[note.event_id] if error in TASK_ERRORS.values()]
         if errors != expected:
             violations.append(f"{note.event_id}, {note.kind}, has the errors {errors} instead of {expected}")
+    return violations
+
+
+def overlapping_tasks(facts: SteadyState) -> list[str]:
+    """No task finishes after another one with its key has begun, whichever workers are killed or stopped."""
+    last_begun: dict[str, str] = {}
+    violations = []
+    for note in facts.tasks:
+        if note.key and note.what == "began":
+            last_begun[note.key] = note.event_id
+        elif note.key and last_begun[note.key] != note.event_id:
+            violations.append(f"{last_begun[note.key]} began while {note.event_id} was running with the key {note.key}")
     return violations
 
 

@@ -53,7 +53,10 @@ class SteadyPublisher(Client):
 
 
 class TaskEnqueuer(Client):
-    """Enqueues a slow task and a harmful one four times in a lease, and once a burst of quick ones around them."""
+    """Enqueues a slow task and a harmful one four times in a lease, and once a burst of quick ones around them.
+
+    Each time, it also enqueues a few brief tasks for each of two keys. Now and then, one of those crashes.
+    """
 
     def __init__(self, target: Target, seed: int, lease: float) -> None:
         super().__init__("task-enqueuer", target, seed)
@@ -66,10 +69,12 @@ class TaskEnqueuer(Client):
         self.source.shuffle(kinds)
         with suppress(psycopg.Error), self.target.server.connect() as session:
             _enqueue(session, kinds)
+            _enqueue(session, ["brief"] * 3, key="a")
+            _enqueue(session, ["brief" if self.count % 5 else "segfault", "brief", "brief"], key="b")
 
 
-def _enqueue(session: psycopg.Connection, kinds: list[str]) -> None:
-    messages = [write_call(TaskCall(behave, [kind], {}), "default") for kind in kinds]
+def _enqueue(session: psycopg.Connection, kinds: list[str], key: str | None = None) -> None:
+    messages = [write_call(TaskCall(behave, [kind], {"key": key}), "default") for kind in kinds]
     with session.transaction():
         insert(session, messages)
         session.execute(ADD_RESULTS, [[message.event_id for message in messages]])

@@ -14,6 +14,7 @@ from django.conf import settings
 from django.db import Error, connections
 
 from jobs.lib.database import failed_to_connect
+from jobs.tasks import task_options
 from tests.chaos.steady import LIMITED, TASK_ERRORS
 from tests.jobs.tasks.examples import task
 
@@ -22,7 +23,8 @@ _leaked: list[bytes] = []
 
 
 @task(takes_context=True)
-def behave(context: Any, kind: str) -> None:
+@task_options(one_at_a_time="key")
+def behave(context: Any, kind: str, key: str | None = None) -> None:
     """A kind that fails does so only in its first attempt, so that a short run need not wait for five."""
     lease = settings.VISIBILITY_TIMEOUT.total_seconds()
     _note("began", context, kind)
@@ -40,6 +42,8 @@ def behave(context: Any, kind: str) -> None:
         _leaked.append(b"x" * LEAK_MEGABYTES * 2**20)
     elif kind == "slow":
         time.sleep(0.3 * lease)
+    elif kind == "brief":
+        time.sleep(0.05)
     elif kind == "connect":
         _hold_connection()
     _note("finished", context, kind)
@@ -57,4 +61,4 @@ def _note(what: str, context: Any, kind: str) -> None:
     result = context.task_result
     worker = int(result.worker_ids[-1].rpartition(":")[2])
     with Path(os.environ["CHAOS_NAPS"]).with_name("tasks.jsonl").open("a") as calls:
-        calls.write(json.dumps([what, result.id, kind, worker, context.attempt]) + "\n")
+        calls.write(json.dumps([what, result.id, kind, worker, context.attempt, result.kwargs.get("key")]) + "\n")

@@ -148,6 +148,12 @@ def charge_a_crash_to_a_neighbour(story: ClientHistory, facts: FinalState) -> No
     facts.steady.task_errors = {"t1": ["ChildDiedError"]}
 
 
+def overlap_two_tasks(story: ClientHistory, facts: FinalState) -> None:
+    steps = [("began", "t1"), ("began", "t2"), ("finished", "t1")]
+    facts.steady.tasks = [TaskNote(what, event_id, "brief", 7, 1, "a") for what, event_id in steps]
+    facts.steady.task_errors = {"t1": [], "t2": []}
+
+
 def hold_up_a_healthy_message(story: ClientHistory, facts: FinalState) -> None:
     story.steady.away = [("steady-1", 100.0, 200.0), ("server", 110.0, 130.0)]
     facts.steady.waits = [Wait("steady-0", "p1", 100.0, 135.0)]
@@ -394,6 +400,7 @@ def decide_by_nobody(story: ClientHistory, facts: FinalState) -> None:
         (charge_a_restart, "receives charged for restarts or outages"),
         (repeat_a_healthy_task, "healthy tasks begun again"),
         (charge_a_crash_to_a_neighbour, "tasks with a wrong error"),
+        (overlap_two_tasks, "tasks of one key at the same time"),
         (hold_up_a_healthy_message, "healthy messages that waited for others"),
         (decide_by_nobody, "decisions about purchases that differ from the audit log"),
     ],

@@ -214,7 +214,7 @@ class ExternalExecutor:
         seconds_left = self._record_until - time.monotonic()
         if isinstance(self.handler, InChildren):
             statement = self.handler.record_statement([effect.result for effect in group])
-            with self._in_handler(group):
+            with self._in_handler(group), self.handler.around_record([effect.message for effect in group]):
                 return leases.ack(held, self.route.name, record=statement, seconds_left=seconds_left)
         with transaction.atomic():
             count, fresh = leases.ack(held, self.route.name, seconds_left=seconds_left)

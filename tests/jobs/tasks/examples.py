@@ -242,3 +242,18 @@ def query_as(role: str) -> None:
         other.cursor().execute("SELECT 1")
     finally:
         other.close()
+
+
+@task
+@task_options(one_at_a_time="key")
+def write_alone(name: str, key: str | None = None) -> str:
+    return _write(name, key or "")
+
+
+@task
+@task_options(one_at_a_time="key")
+def count_up(file: str, key: str) -> None:
+    """Loses a count if two calls overlap."""
+    count = int(Path(file).read_text())
+    time.sleep(0.01)
+    Path(file).write_text(str(count + 1))

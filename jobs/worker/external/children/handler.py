@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any
 
@@ -17,6 +18,7 @@ class InChildren(External):
     """An External handler whose `perform` runs in a child. What that takes and returns must suit pickle.
 
     record_statement  replaces `record`: returns the SQL for these results, so that settling takes one round trip
+    around_record     returns the context manager in which these messages are acknowledged
     threads           how many of the `at_once` effects share a child
     runs_alone        says of what `prepare` returned that it needs a child to itself, whatever `threads` says
     undo_prepare      is called in the transaction that puts back messages whose effects never began
@@ -28,6 +30,7 @@ class InChildren(External):
     """
 
     record_statement: Callable[[Sequence[Any]], RecordStatement]
+    around_record: Callable[[Sequence[Message]], AbstractContextManager[None]]
     threads: int
     runs_alone: Callable[[Any], bool]
     undo_prepare: Callable[[Sequence[Message]], None]

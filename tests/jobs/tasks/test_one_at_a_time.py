@@ -1,0 +1,183 @@
+"""Calls with the same key run one at a time, and those that wait cost nothing."""
+
+from datetime import timedelta
+
+import pytest
+from django.utils import timezone
+
+from jobs.models import DeadLetter, Delivery, TaskRecord
+from jobs.queue import leases, settle
+from jobs.tasks import atomic, cancel, enqueue_many, one_at_a_time, task_options
+from jobs.tasks.api import InvalidTask
+from jobs.tasks.bookkeeping import note_starts
+from jobs.worker.process.worker import drain
+from tests.jobs.conftest import effects, make_visible, rows
+from tests.jobs.consumers import partition
+from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
+from tests.jobs.tasks import examples
+from tests.jobs.tasks.examples import count_up, task, write, write_alone
+from tests.jobs.tasks.test_worker import UNDER_TEST
+from tests.processes.conftest import processes, wait_until
+from tests.time_limits import WAIT_TIMEOUT
+
+__all__ = ["processes"]
+
+
+def claim(batch=1):
+    return leases.claim(partition("tasks-default"), batch=batch, by_priority=True)
+
+
+def start_elsewhere():
+    """Lets another worker start the oldest call, and returns its claim."""
+    held = claim()
+    note_starts(held.messages)
+    return held
+
+
+def let_its_lease_expire(held):
+    Delivery.objects.filter(id=held.messages[0].id).update(visible_at=timezone.now() - timedelta(seconds=1))
+
+
+def attempts(*results):
+    for result in results:
+        result.refresh()
+    return [result.attempts for result in results]
+
+
+@pytest.mark.slow
+def test_calls_wait_for_their_key_without_an_attempt_while_other_keys_pass():
+    write_alone.enqueue("running", "a")
+    start_elsewhere()
+    waiting = enqueue_many(write_alone, [([f"waiting {number}", "a"], {}) for number in range(200)])
+    write_alone.enqueue("other key", "b")
+    write_alone.enqueue("no key")
+    drain()
+    assert sorted(effects()) == ["no key", "other key"]
+    parked = Delivery.objects.filter(waits_for_key=True, delayed=True, receive_count=0)
+    assert parked.count() == 200
+    assert parked.filter(first_received_at=None).count() > 150, "most were parked without being claimed"
+    assert attempts(waiting[0], waiting[-1]) == [0, 0]
+    assert (waiting[0].status, waiting[0].errors) == ("READY", [])
+
+
+@pytest.mark.slow
+def test_each_end_of_an_attempt_wakes_the_oldest_call_of_its_key():
+    examples.broken.update(["fails", "fails for good"])
+    names = ["first", "fails", "fails for good", "last"]
+    results = [write_alone.enqueue(name, "a") for name in names]
+    Delivery.objects.filter(event_id=results[2].id).update(receive_count=1)
+    drain()
+    assert effects() == names
+    assert attempts(*results) == [1, 1, 1, 1]
+    assert [result.status for result in results] == ["SUCCESSFUL", "READY", "FAILED", "SUCCESSFUL"]
+
+
+@pytest.mark.slow
+def test_a_wake_up_shortens_neither_a_backoff_nor_a_delay():
+    examples.broken.add("retried")
+    write_alone.using(run_after=timezone.now() + timedelta(hours=1)).enqueue("later", "a")
+    write_alone.enqueue("first", "a")
+    write_alone.enqueue("retried", "a")
+    drain()
+    write_alone.enqueue("last", "a")
+    drain()
+    assert effects() == ["first", "retried", "last"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("earlier_attempts", "expected"), [(0, ["crashed", "waiting"]), (1, ["waiting"])])
+def test_the_death_of_a_worker_frees_the_key_whether_its_call_is_retried_or_not(earlier_attempts, expected):
+    write_alone.enqueue("crashed", "a")
+    Delivery.objects.update(receive_count=earlier_attempts)
+    held = start_elsewhere()
+    write_alone.enqueue("waiting", "a")
+    drain()
+    let_its_lease_expire(held)
+    drain()
+    assert effects() == expected
+    assert DeadLetter.objects.count() == earlier_attempts
+
+
+@pytest.mark.slow
+def test_after_a_cancelled_call_the_parked_ones_come_back_by_themselves():
+    running = write_alone.enqueue("running", "a")
+    start_elsewhere()
+    write_alone.enqueue("waiting", "a")
+    drain()
+    cancel(running.id)
+    assert Delivery.objects.get().visible_at < timezone.now() + timedelta(seconds=61)
+    make_visible()
+    drain()
+    assert effects() == ["waiting"]
+
+
+@pytest.mark.slow
+def test_a_result_that_was_left_running_without_a_delivery_keeps_no_key():
+    write_alone.enqueue("lost", "a")
+    start_elsewhere()
+    Delivery.objects.all().delete()
+    write_alone.enqueue("next", "a")
+    drain()
+    assert effects() == ["next"]
+
+
+@pytest.mark.slow
+def test_of_two_workers_that_start_calls_at_once_the_second_finds_the_key_in_use():
+    write_alone.enqueue("first", "a")
+    write_alone.enqueue("second", "a")
+    first, second = claim(), claim()
+    with elsewhere() as one, elsewhere() as another:
+        starting = Open(one, lambda: note_starts(first.messages))
+        refused = another.start(lambda: note_starts(second.messages))
+        wait_until(waits_for_a_lock, what="the second waits for the key's row")
+        starting.end()
+        with pytest.raises(one_at_a_time.KeyInUseError):
+            refused.result(WAIT_TIMEOUT)
+
+
+@pytest.mark.slow
+def test_a_call_whose_key_has_become_free_before_it_is_parked_is_available_at_once():
+    write_alone.enqueue("refused", "a")
+    held = claim()
+    settle.requeue(held, held.messages, delay=0.1, uses_attempt=False)
+    with elsewhere() as other:
+        Open(other, lambda: one_at_a_time.wait_for_key(held.messages[0])).end()
+    assert list(Delivery.objects.values_list("delayed", "waits_for_key")) == [(False, None)]
+
+
+@pytest.mark.slow
+def test_calls_without_a_key_take_none():
+    write.enqueue("plain")
+    write_alone.enqueue("no key")
+    drain()
+    assert rows("SELECT key FROM jobs_task_unique_key") == []
+    assert len(effects()) == 2
+
+
+def misspelt(key): ...
+
+
+def ordered(key): ...
+
+
+def test_a_wrong_use_of_the_option_is_refused_with_the_remedy():
+    with pytest.raises(InvalidTask, match="one_at_a_time must be True, the name of a parameter"):
+        task(task_options(one_at_a_time="kye")(misspelt))
+    with pytest.raises(InvalidTask, match="use @atomic"):
+        task(atomic(task_options(one_at_a_time="key")(ordered)))
+
+
+@pytest.mark.slow
+@pytest.mark.processes
+def test_two_real_workers_lose_no_count_of_any_key(processes, tmp_path):
+    files = {key: tmp_path / key for key in "abc"}
+    for file in files.values():
+        file.write_text("0")
+    for _ in range(2):
+        processes.worker("tasks-default", new=True, **UNDER_TEST)
+    for _ in range(30):
+        for key, file in files.items():
+            count_up.enqueue(str(file), key)
+    wait_until(lambda: not Delivery.objects.exists(), what="all calls have run")
+    assert [file.read_text() for file in files.values()] == ["30"] * 3
+    assert {(record.status, len(record.worker_ids)) for record in TaskRecord.objects.all()} == {("SUCCESSFUL", 1)}
