@@ -134,7 +134,7 @@ def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
 
 def test_each_table_has_the_rows_that_the_release_counted(upgraded: Values, request: pytest.FixtureRequest) -> None:
     counted = json.loads((HERE / request.node.callspec.params["upgraded"] / "rows.json").read_text())
-    del counted["accounts_session"]  # the dump of 2be6da4 has one less than was counted
+    counted.pop("accounts_session", None)  # the dump of 2be6da4 has one less than was counted
     with connection.cursor() as cursor:
         found = {table: cursor.execute(f'SELECT count(*) FROM "{table}"').fetchone()[0] for table in counted}
     assert {table for table in counted.keys() - GROWING if found[table] != counted[table]} == set()
@@ -271,6 +271,7 @@ def bottles(cellar: Cellar) -> list[dict[str, Any]]:
     own = {"id", "cellar", "imported_by", "added_by", "author", "created_at", "changed_at", "linked_by", "file_values"}
     own |= {"wants_wine", "guess", "declined_wines", "family_id", "match_keys", "matched_version"}
     own |= {"rated_at"}  # the upgrade takes it from the row's history, which no export has
+    own |= {"relative"}  # no export has it either: the import finds the other vintages by the name
     names = [field.name for field in Bottle._meta.concrete_fields if field.name not in own]
     return sorted(cellar.bottles.values(*names), key=str)
 
