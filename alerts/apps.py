@@ -1,5 +1,4 @@
 from django.apps import AppConfig
-from django.db.models.signals import pre_save
 
 
 class AlertsConfig(AppConfig):
@@ -9,7 +8,6 @@ class AlertsConfig(AppConfig):
     def ready(self) -> None:
         from alerts import services
         from alerts.cover import searches, watched
-        from alerts.decide import last_prices
         from alerts.deliver.channels import services as channels
         from alerts.matching import corrections
         from pricing import callbacks as pricing_callbacks
@@ -22,5 +20,3 @@ class AlertsConfig(AppConfig):
         pricing_callbacks.list_watched.connect(watched.list_watched)
         account_callbacks.pause_channels.connect(channels.pause_all)
         account_callbacks.delete_pending_alerts.connect(services.delete_pending_alerts)
-        pre_save.connect(last_prices.mark_loaded_price, sender="alerts.SeenPrice")
-        pre_save.connect(last_prices.mark_loaded_price, sender="alerts.SeenSpecialPrice")

@@ -239,7 +239,7 @@ class SearchKey(models.Model):
     currency = models.CharField(max_length=3)
     highest_price = money()
     query = SearchQueryField()
-    # Remove after 0.5.0, and store it in `query`: 0.4.0 would report all the wines that it finds.
+    # Only the keys of wishes have it. Some stored ones have the wish's plain words in `query`.
     wish_query = SearchQueryField(null=True, help_text="Takes the place of `query`, and finds what may meet a wish.")
     vintage = models.PositiveSmallIntegerField(null=True)
     colour = models.CharField(max_length=10, blank=True)
@@ -267,11 +267,6 @@ class AlertMatch(BaseMemory):
     last_notified_at = models.DateTimeField(null=True, help_text="When that price was reported, or only noted.")
     reported_at = models.DateTimeField(null=True)
     recheck_at = models.DateTimeField(null=True, help_text="When news that was held back is checked again.")
-    # Remove after 0.5.0: 0.4.0 uses these four. Turn each `found_at`, which is unreported news, into a `recheck_at`.
-    merchant_name = models.CharField(max_length=120, blank=True, db_default="")
-    found_at = models.DateTimeField(null=True)
-    merchant_id = models.CharField(max_length=40, blank=True, db_default="", help_text="Where it was last found.")
-    event_id = models.TextField(blank=True, db_default="", help_text="The event by which it was last found.")
 
     class Meta:
         verbose_name_plural = "alert matches"
@@ -281,7 +276,6 @@ class AlertMatch(BaseMemory):
             models.Index(
                 name="alerts_alertmatch_recheck", fields=["recheck_at"], condition=Q(recheck_at__isnull=False)
             ),
-            models.Index(name="alerts_alertmatch_found", fields=["merchant_id"], condition=Q(found_at__isnull=False)),
         )
 
     def __str__(self) -> str:
@@ -360,7 +354,7 @@ class SeenSpecialPrice(BaseSeenPrice):
 class UnsearchedEvent(models.Model):
     """An offer's event that was matched with the alerts for wines, but not with searches.
 
-    Remove after 0.5.0: the trigger that writes these rows when 0.4.0 matches a price.
+    Migration 0029 lists those that were queued between the two. The next batch of search-alerts takes them.
     """
 
     event_id = models.TextField()

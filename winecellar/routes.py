@@ -111,7 +111,7 @@ ROUTES = [
         check=accepting_corrections(parse_event),
     ),
     # Checks new searches, and wines that the index has only now. Their prices take the path above.
-    # Remove after 0.5.0, once none is queued: OFFER_CHANGES and WINE_CORRECTED, which 0.4.0 matches here.
+    # It only acknowledges OFFER_CHANGES and WINE_CORRECTED. Stored queues have them, and unknown types wait for ever.
     Route(
         "search-alerts",
         (*OFFER_CHANGES, WINE_INDEXED, WINE_REINDEXED, WINE_CORRECTED, CHECK_SEARCH),

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Sequence
-from dataclasses import replace
 
 from django.db import router
 from django.db.models.expressions import RawSQL
@@ -207,7 +206,7 @@ def make_keys(alert: Alert) -> list[SearchKey]:
             word=word,
             currency=alert.currency,
             highest_price=alert.target or LARGEST_NATIVE_PRICE,
-            query=replace(search, wish=None).tsquery(),
+            query=search.tsquery(),
             wish_query=search.tsquery() if search.wish else None,
             vintage=search.vintage,
             colour=search.colour,

@@ -23,17 +23,17 @@ def create_first_matches(alert_ids: Collection[int], *, is_final: bool, now: dat
     alerts = Alert.objects.in_bulk(alert_ids)
     offers = AlertOffers(alerts.values())
     last_emails = _find_last_emails(alerts)
-    unreported = set(AlertMatch.objects.filter(alert__in=alerts, found_at__isnull=False).values_list("alert", "wine"))
+    waiting = AlertMatch.objects.filter(alert__in=alerts, recheck_at__isnull=False)
+    unreported = {(match.alert_id, match.wine_id): match.recheck_at for match in waiting}
     writer = MemoryWriter(now)
     for alert in alerts.values():
         for wine_id in set(offers.wine_ids(alert)):
             email = last_emails.get((alert.pk, wine_id))
             memory = WineMemory(emailed_price=email.price, emailed_at=email.created_at) if email else WineMemory()
+            memory = memory._replace(recheck_at=unreported.get((alert.pk, wine_id)))
             best = offers.offers.best(offers.shopper(alert), wine_id)
-            if email:
-                is_known = alert.state != Alert.State.ARMED
-            else:
-                is_known = alert.state == Alert.State.FIRED and (alert.pk, wine_id) not in unreported
+            has_fired = alert.state != Alert.State.ARMED if email else alert.state == Alert.State.FIRED
+            is_known = has_fired and memory.recheck_at is None
             if is_known and best and (alert.target is None or best.price <= alert.target):
                 memory = memory._replace(is_met=True, highest=best.price)
             if email or memory.is_met:

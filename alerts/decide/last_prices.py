@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from django.db import connections
 from django.db.backends.utils import CursorWrapper
 
 from alerts.decide.replay import OfferEvent, Offers, key_of, make_offer
@@ -32,8 +31,6 @@ WHERE last.occurred_at <= excluded.occurred_at
 """  # noqa: S608
 
 
-# Remove after 0.5.0: without it, a trigger takes us for 0.4.0 (see UnsearchedEvent).
-SEARCHES_ARE_MATCHED = "SELECT set_config('winecellar.searches_are_matched', 'yes', true)"
 SAVE_PLAIN = _upsert("alerts_seenprice", "wine_id, merchant_id")
 SAVE_SPECIAL = _upsert("alerts_seenspecialprice", "wine_id, merchant_id, terms")
 
@@ -63,7 +60,6 @@ def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers])
         for wine_id, key in sorted({(event.wine_id, key_of(event)) for event in events})
         for offer in [offers[wine_id][key]]
     ]
-    run(SEARCHES_ARE_MATCHED, [])
     if plain := [row for row in rows if not row["terms"]]:
         run(SAVE_PLAIN, {"offers": dumps(plain)})
     if special := [row for row in rows if row["terms"]]:
@@ -74,11 +70,3 @@ def forget_last_prices(wine_ids: set[str]) -> None:
     """Makes matching start from the offers that these wines have now."""
     for model in (SeenPrice, SeenSpecialPrice):
         model.objects.filter(wine__in=wine_ids).delete()
-
-
-# Remove after 0.5.0, with SEARCHES_ARE_MATCHED.
-def mark_loaded_price(raw: bool, using: str, **_: object) -> None:
-    """Keeps searches from matching a price again because `loaddata` writes it."""
-    if raw:
-        with connections[using].cursor() as cursor:
-            cursor.execute(SEARCHES_ARE_MATCHED)

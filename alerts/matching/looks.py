@@ -8,7 +8,6 @@ from datetime import datetime
 
 from django.conf import settings
 from django.db import transaction
-from django.db.models import QuerySet
 
 from alerts.cover.wines import AlertWines
 from alerts.decide.engine import decide_on_alerts
@@ -35,16 +34,14 @@ def look_at(wines: AlertWines, cause: WineCause, *, now: datetime) -> None:
     decide_and_report([Look(new_event_id(), cause, alert_id=alert_id) for alert_id in wines], wines, {}, now=now)
 
 
-def recheck_held_back_wines(*, now: datetime) -> int:
-    """Reports news that was held back, if it still stands. Returns the number of wines that it has looked at."""
-    due = AlertMatch.objects.filter(recheck_at__lte=now)
-    # The check of a pending alert reports all its wines together.
-    return recheck_matches(due.exclude(alert__state=Alert.State.PENDING), now=now)
-
-
 @transaction.atomic
-def recheck_matches(due: QuerySet[AlertMatch], *, now: datetime) -> int:
-    """Takes the matches of at most ALERT_WAKE_CHUNK alerts, and returns their number. Locks the alerts first."""
+def recheck_held_back_wines(*, now: datetime) -> int:
+    """Reports news that was held back, if it still stands. Returns the number of wines that it has looked at.
+
+    Takes the matches of at most ALERT_WAKE_CHUNK alerts, and locks the alerts first.
+    """
+    # The check of a pending alert reports all its wines together.
+    due = AlertMatch.objects.filter(recheck_at__lte=now).exclude(alert__state=Alert.State.PENDING)
     alerts = Alert.objects.filter(pk__in=due.values("alert")).order_by("pk").select_for_update(no_key=True)
     due = due.filter(alert__in=list(alerts.values_list("pk", flat=True)[: settings.ALERT_WAKE_CHUNK]))
     wines: dict[int, list[str]] = defaultdict(list)
@@ -52,5 +49,5 @@ def recheck_matches(due: QuerySet[AlertMatch], *, now: datetime) -> int:
         wines[alert_id].append(wine_id)
     count = due.count()
     look_at({alert_id: tuple(wine_ids) for alert_id, wine_ids in wines.items()}, WineCause.RECHECK, now=now)
-    due.update(recheck_at=None, found_at=None)
+    due.update(recheck_at=None)
     return count

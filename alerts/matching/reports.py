@@ -7,8 +7,7 @@ from collections.abc import Sequence
 from django.utils import timezone
 
 from alerts.events import REPORT_FOUND_WINES
-from alerts.matching.looks import recheck_matches
-from alerts.models import AlertMatch
+from alerts.matching.looks import recheck_held_back_wines
 from alerts.report.gathering import report_lists
 from alerts.report.waiting import ReportRequest, find_ready
 from jobs.messages import Message
@@ -24,7 +23,6 @@ def report(messages: Sequence[Message]) -> None:
 
 
 def _decide_on_found_wines() -> None:
-    """The wines of `report_found_wines` are only marked as found, and have no notifications yet."""
-    found = AlertMatch.objects.filter(found_at__isnull=False)
-    while found.exists():
-        recheck_matches(found, now=timezone.now())
+    """The wines of `report_found_wines` are only due for a recheck, and have no notifications yet."""
+    while recheck_held_back_wines(now=timezone.now()):
+        pass

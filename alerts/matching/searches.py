@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
-from django.db import transaction
 from django.db.models import Count, Q
 from django.utils import timezone
 
@@ -50,14 +49,6 @@ def match(messages: Sequence[Message]) -> None:
     indexed = [message for message in messages if message.type in (WINE_INDEXED, WINE_REINDEXED)]
     _match([*_take_unsearched(), *indexed], checks)
     announce_noted(message.key for message in indexed if message.type == WINE_REINDEXED)
-
-
-@transaction.atomic
-def match_unsearched_events() -> int:
-    """Matches some of the events that UnsearchedEvent lists, and returns their number."""
-    messages = _take_unsearched()
-    _match(messages, checks=[])
-    return len(messages)
 
 
 def _take_unsearched() -> list[Message]:

@@ -3,7 +3,6 @@
 from django.db import migrations, models
 
 # 0.4.0 matches a price with searches in another subscription, in which a newer worker may take it.
-# Remove after 0.5.0, in a new migration.
 NOTE_UNSEARCHED = """
 CREATE FUNCTION alerts_note_unsearched() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN

@@ -78,14 +78,14 @@ def rows_of(database: str, table: str) -> Counter[str]:
 
 
 def test_the_copy_has_every_row_with_its_generated_columns(dump: Path) -> None:
-    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE - {"cellars_bottlefacts"}
+    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE - {"cellars_rowfacts"}
     assert [table for table in tables if rows_of(COPY, table) != rows_of(SOURCE, table)] == []
 
 
 def test_the_copy_has_the_cached_facts_of_bottles_unless_loading_their_diary_has_dropped_them(dump: Path) -> None:
     facts = """
-    SELECT * FROM cellars_bottlefacts facts
-    WHERE NOT EXISTS (SELECT FROM cellars_consumption WHERE bottle_id = facts.bottle_id) ORDER BY bottle_id
+    SELECT * FROM cellars_rowfacts facts
+    WHERE kind = 'bottle' AND NOT EXISTS (SELECT FROM cellars_consumption WHERE bottle_id = facts.bottle_id) ORDER BY id
     """
     assert query(COPY, facts) == query(SOURCE, facts) != []
 

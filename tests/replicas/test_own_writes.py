@@ -94,7 +94,6 @@ def test_a_page_that_writes_while_it_reads_goes_on_with_the_primary(
     assert any("INSERT INTO" in sql and "cellar" in sql for sql in page.on_primary)
     assert not page.on_replica
     cookie = as_alice.cookies[middleware.COOKIE]  # so the next page knows, for as long as a replica may lack it
-    assert as_alice.cookies["written"].value.split(":")[0] == cookie.value.split(":")[0], "0.4.0 may serve that page"
     assert cookie["max-age"] > settings.REPLICA_MAX_LAG.total_seconds()
 
 

@@ -131,7 +131,7 @@ RULES = (
     ),
     TableRule("django_session|auth_.*|accounts_user_.*", "Workers need no permissions or sessions.", worker=NOTHING),
     TableRule(
-        "cellars_(night|nightprice|frozenprice)",  # Remove after 0.5.0: nightprice, with its table.
+        "cellars_(night|frozenprice)",
         "Only the nightly valuation writes these.",
         web=READ_ONLY,
         read=READ_ONLY,

@@ -25,7 +25,6 @@ from winecellar.web.middleware import GetResponse
 
 log = structlog.get_logger(__name__)
 COOKIE, SALT = "winecellar-written", "winecellar.replicas"
-FORMER_COOKIE = "written"  # Remove after 0.5.0: 0.4.0 reads and sets this cookie.
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS", "TRACE")
 # No replica ever has this position, so the visitor reads from the primary until the cookie expires.
 UNREACHABLE_POSITION = 2**64
@@ -90,8 +89,7 @@ def _choose_replica(request: HttpRequest) -> Replica | None:
 
 
 def _read_cookie(request: HttpRequest) -> int:
-    positions = [request.get_signed_cookie(name, default=None, salt=SALT) for name in (COOKIE, FORMER_COOKIE)]
-    return max(int(position or 0) for position in positions)
+    return int(request.get_signed_cookie(COOKIE, default=None, salt=SALT) or 0)
 
 
 def _set_cookie(response: HttpResponse) -> None:
@@ -100,13 +98,12 @@ def _set_cookie(response: HttpResponse) -> None:
         position = primary_position()
     except AnyDatabaseError:
         position = UNREACHABLE_POSITION
-    for name in (COOKIE, FORMER_COOKIE):
-        response.set_signed_cookie(
-            name,
-            str(position),
-            salt=SALT,
-            max_age=settings.REPLICA_MAX_LAG + COOKIE_MARGIN,
-            httponly=True,
-            samesite="Lax",
-            secure=settings.SESSION_COOKIE_SECURE,
-        )
+    response.set_signed_cookie(
+        COOKIE,
+        str(position),
+        salt=SALT,
+        max_age=settings.REPLICA_MAX_LAG + COOKIE_MARGIN,
+        httponly=True,
+        samesite="Lax",
+        secure=settings.SESSION_COOKIE_SECURE,
+    )

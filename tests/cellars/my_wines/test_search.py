@@ -101,7 +101,7 @@ def test_each_list_understands_the_same_searches(kept_as):
         elif kept_as == "finished bottle":
             bottle(quantity=0, note=text, **fields)
         else:
-            Consumption.objects.create(bottle=bottle(**fields), quantity=1, on="2024-01-01", note=text)
+            Consumption.objects.create(cellar=cellar(), bottle=bottle(**fields), quantity=1, on="2024-01-01", note=text)
     for text, keys in SEARCHES.items():
         expected = {WINES[key]["name"] for key in keys.split()}
         assert {name for _, name in describe(at_top(text)) if name} == expected, text
@@ -228,7 +228,7 @@ def test_the_job_matches_the_notes_that_a_page_or_a_batch_has_left(monkeypatch):
 
 @pytest.mark.django_db(transaction=True)
 def test_an_upgrade_prepares_stored_rows():
-    Consumption.objects.create(bottle=bottle(quantity=0), quantity=1, on="2024-01-01")
+    Consumption.objects.create(cellar=cellar(), bottle=bottle(quantity=0), quantity=1, on="2024-01-01")
     note("Cedar")
     call_command("run_job", "cellar-facts")
     assert sorted(RowFacts.objects.values_list("kind", flat=True)) == ["bottle", "entry", "note"]

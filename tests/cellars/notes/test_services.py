@@ -3,11 +3,10 @@
 from datetime import date
 
 import pytest
-from django.db import connection
 
 from tests.accounts.test_export import exported
 from tests.cast import person
-from tests.cellars.cast import NIGHT, SLOT, bottle, cellar
+from tests.cellars.cast import SLOT, cellar
 from tests.cellars.household.cast import member
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.bottles.cells import parse_rating
@@ -63,13 +62,6 @@ def test_a_full_diary_takes_no_part_of_a_file(db: None, monkeypatch: pytest.Monk
     with pytest.raises(CellarRefusedError, match="can hold 1"):
         add(MORGON, MORGON._replace(source_key="vivino:2"))
     assert not Consumption.objects.exists()
-
-
-def test_an_entry_that_the_previous_release_adds_gets_the_cellar_of_its_bottle(db: None) -> None:
-    sql = """INSERT INTO cellars_consumption (bottle_id, quantity, how, "on", note) VALUES (%s, 1, 'drunk', %s, '')"""
-    with connection.cursor() as cursor:
-        cursor.execute(sql, [bottle().pk, NIGHT])
-    assert Consumption.objects.get().cellar == cellar()
 
 
 @pytest.mark.slow

@@ -30,6 +30,8 @@ SECRETS = {
 }
 # Misspelt names of lists by which programs may read the export. It repeats these lists under them, at its end.
 OLD_NAMES = {"valuation liness": "valuation lines"}
+# Fields that the rows of a list no longer have. Programs may read them, so they stay in the export, empty.
+OLD_FIELDS = {"alert matches": {"merchant_name": "", "found_at": None, "merchant_id": "", "event_id": ""}}
 PAGE_SIZE = 1_000
 
 
@@ -45,7 +47,8 @@ def export(*, person: User, now: datetime) -> Iterator[str]:
     yield from _write_list("bottles in shared cellars", callbacks.list_shared_bottles(user_id=person.pk))
     yield from _write_list("notes in shared cellars", callbacks.list_shared_notes(user_id=person.pk))
     for name, relation in relations.items():
-        yield from _write_list(name, (_export_row(row, exported) for row in _read_rows(relation, person, exported)))
+        rows = _read_rows(relation, person, exported)
+        yield from _write_list(name, (_export_row(row, exported) | OLD_FIELDS.get(name, {}) for row in rows))
     yield "}\n"
 
 

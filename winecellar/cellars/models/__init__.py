@@ -1,7 +1,7 @@
 """Stores cellars and their bottles, households, photos and valuations."""
 
 from winecellar.cellars.models.cellars import Bottle, Cellar, Consumption, Import
-from winecellar.cellars.models.facts import BottleFacts, RowFacts
+from winecellar.cellars.models.facts import RowFacts
 from winecellar.cellars.models.household import MAX_NAME_LENGTH, Author, Departure, Invitation, Membership
 from winecellar.cellars.models.json_links import JsonLink
 from winecellar.cellars.models.photos import BottlePhoto, LabelPhoto
@@ -18,7 +18,6 @@ __all__ = [
     "MAX_NAME_LENGTH",
     "Author",
     "Bottle",
-    "BottleFacts",
     "BottlePhoto",
     "Cellar",
     "Consumption",

@@ -307,15 +307,8 @@ class Consumption(models.Model):
         LOST = "lost", "Broken, corked or lost"
 
     # The migration adds the constraint, with ON DELETE CASCADE.
-    # Remove after 0.5.0: `null`, and the trigger cellars_consumption_in_cellar with its function. The imports of 0.4.0
-    # add entries without a cellar, and the trigger gives them that of their bottle.
     cellar = models.ForeignKey(
-        Cellar,
-        on_delete=models.CASCADE,
-        null=True,
-        related_name="entries",
-        db_constraint=False,
-        db_index=False,
+        Cellar, on_delete=models.CASCADE, related_name="entries", db_constraint=False, db_index=False
     )
     bottle = models.ForeignKey(Bottle, on_delete=models.CASCADE, null=True, blank=True, related_name="consumptions")
     quantity = models.PositiveIntegerField()

@@ -62,29 +62,3 @@ class RowFacts(models.Model):
 
     def __str__(self) -> str:
         return f"facts of {self.kind} {abs(self.pk)}"
-
-
-# Remove after 0.5.0, with the function cellars_forget_bottle_facts and its triggers: only 0.4.0 uses this cache.
-class BottleFacts(models.Model):
-    # The migration adds the constraint, with ON DELETE CASCADE.
-    bottle = models.OneToOneField(
-        Bottle, on_delete=models.CASCADE, primary_key=True, related_name="+", db_constraint=False
-    )
-    version = models.TextField(help_text="Of the rules that made these facts.")
-    colour = models.TextField()
-    country = models.TextField()
-    region = models.TextField()
-    main_region = models.TextField(help_text="Bordeaux for Pauillac. The country if there is no region.")
-    grapes = models.TextField()
-    drink_from = models.PositiveSmallIntegerField(null=True)
-    drink_until = models.PositiveSmallIntegerField(null=True)
-    is_suggested = models.BooleanField(help_text="Whether the drinking window is ours, not the owner's.")
-    sort_name = models.TextField(db_collation="C")
-    words = SearchVectorField(help_text="As in the search document of a wine.")
-    own_words = SearchVectorField(help_text="Those of its place, its shop and its notes.")
-
-    class Meta:
-        verbose_name_plural = "bottle facts"
-
-    def __str__(self) -> str:
-        return f"facts of {self.bottle_id}"

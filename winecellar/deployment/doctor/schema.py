@@ -21,8 +21,13 @@ TRIGGERS = {
     "jobs_tally_updated": ("jobs_deadletter", False),
     "jobs_tally_deleted": ("jobs_deadletter", False),
 }
-# Columns that no model has. The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
-KEPT_COLUMNS = {"pricing_wine": {"names", "words"}}
+# Columns that no model has.
+KEPT_COLUMNS = {
+    # The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
+    "pricing_wine": {"names", "words"},
+    # Remove after 0.6.0, with these columns and the index alerts_alertmatch_found: 0.5.0 reads them.
+    "alerts_alertmatch": {"merchant_name", "found_at", "merchant_id", "event_id"},
+}
 
 # information_schema.columns has only the columns that the role may use.
 COLUMNS = """

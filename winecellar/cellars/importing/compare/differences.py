@@ -329,7 +329,7 @@ def _give_ids(differences: Iterable[Difference]) -> None:
     for each in differences:
         replaced = [getattr(each.row.details, name) for name in each.values]
         text = repr((each.kind, each.row.id, each.count, each.doubt, each.values, replaced, each.entry))
-        # Remove after 0.5.0: the previews that 0.4.0 has stored have IDs without these fields.
+        # The IDs in stored previews leave out these two fields unless one is set.
         text = text.replace(", liked=None, is_flawed=False)", ")")
         seen[text] += 1
         each.id = hashlib.blake2s(f"{text}{seen[text]}".encode(), digest_size=8).hexdigest()
