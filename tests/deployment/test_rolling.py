@@ -259,19 +259,54 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
         assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
 
 
-# Sends prices of the release's Riesling, which two searches cover, and of its Barolo with an alert for any vintage.
+# Deleting an account visits every table that the release's models know.
+USE_CELLARS = """
+from django.utils import timezone
+from winecellar.accounts.models import User
+from winecellar.accounts.personal_data import erase_account
+from winecellar.cellars.models import Bottle
+from winecellar.deployment.doctor import schema
+
+bottle = Bottle.objects.get(pk=24)
+bottle.consumptions.create(cellar=bottle.cellar, quantity=1, on=timezone.now().date())
+bottle.delete()
+for email in ("alice@mailbox.example", "demo@winecellar.example"):
+    erase_account(user=User.objects.get(email=email))
+for check in (schema.check_columns, schema.check_indexes_and_constraints, schema.check_triggers):
+    print(*(finding.message for finding in check()))
+"""
+
+
+def test_the_previous_release_deletes_bottles_and_accounts_and_finds_its_schema_whole(
+    releases: tuple[Release, Release], url: str
+) -> None:
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
+        "all tables and columns exist",
+        "all exist and are valid",
+        "all exist and are enabled",
+    ]
+
+
+# Sends one price for three wines of the release: one that meets a wish, another of that producer, and a vintage of
+# a wine with an alert for any vintage.
 SEND_AND_WORK = """
 from decimal import Decimal
 from django.core import mail
 from django.utils import timezone
-from jobs.testing import run_job, run_pending
+from alerts.cover.searches import save_keys
+from alerts.models import Alert
+from jobs.testing import run_pending
 from pricing.models import Merchant
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 
-def send(riesling, barolo):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1001")
-    for wine_id, price in (("wn_4986b4640a8a", riesling), ("wn_8092f15fc1f4", barolo)):
+def send(price):
+    save_keys(list(Alert.objects.filter(wine=None)))
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    for wine_id in ("wn_403e7fa5de75", "wn_409367aae7b3", "wn_903b2ae1eb39"):
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
         )
@@ -280,11 +315,11 @@ def finish():
     from alerts.report import waiting
     waiting.PAUSE *= 0
     mail.outbox = []
-    run_job("alert-snoozes")
     names = ("search-index", "alert-matching", "search-alerts", "found-wines", "notification-delivery")
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
+    assert not any("Vieilles Vignes" in email.body for email in mail.outbox)
 """
 
 
@@ -298,8 +333,9 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     before, after = releases
     dumps.restore(PREVIOUS_RELEASE, url)
     after.manage("migrate", "-v", "0")
-    run(after, "finish(); send(20, 55); run_pending('search-alerts')")
+    run(after, "finish(); send(30); run_pending('search-alerts')")
     run(before, "run_pending('alert-matching')")
-    assert run(after, "finish(); send(20, 54); finish(); send(17, 50)") == ["emails: 20 20 55", "emails:"]
-    run(before, "run_pending('search-alerts')")
-    assert run(after, "finish()") == ["emails: 17 17 50"]
+    assert run(after, "finish(); send(29); finish()") == ["emails: 30 30", "emails:"]
+    run(before, "send(20); run_pending('search-alerts')")
+    run(after, "run_pending('alert-matching')")
+    assert run(before, "finish()") == ["emails: 20 20"]

@@ -2,8 +2,13 @@
 
 import re
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import cache
 
+from django.db import connection
+
+from tests.feeds.server import database_url
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
 
@@ -13,6 +18,26 @@ def restore(release: str, url: str) -> None:
     script = _read_script(release).replace("SET transaction_timeout = 0;\n", "")
     command = [Cluster(major=18).bin / "psql", "--quiet", "--output=/dev/null", "--set=ON_ERROR_STOP=1", url]
     subprocess.run(command, check=True, input=f"SET synchronous_commit = off;\n{script}", text=True)
+
+
+@contextmanager
+def connect_to(release: str) -> Iterator[None]:
+    """Leads the default connection to a copy of the release's database, which is not migrated yet."""
+    tests = connection.settings_dict["NAME"]
+    name = f"released_{tests}"
+    with connection.cursor() as cursor:
+        cursor.execute(f'DROP DATABASE IF EXISTS "{name}" WITH (FORCE)')
+        cursor.execute(f'CREATE DATABASE "{name}"')
+    restore(release, database_url().replace(f"/{tests}", f"/{name}", 1))
+    connection.close()
+    connection.settings_dict["NAME"] = name
+    try:
+        yield
+    finally:
+        connection.close()
+        connection.settings_dict["NAME"] = tests
+        with connection.cursor() as cursor:
+            cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
 
 
 @cache

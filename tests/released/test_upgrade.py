@@ -9,7 +9,7 @@ import json
 import os
 import re
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from io import StringIO
 from itertools import count
@@ -28,6 +28,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert
+from jobs.lib import database
 from jobs.models import Delivery, ScheduledJob, Subscription, TaskRecord
 from jobs.queue import Partition, batches
 from jobs.scheduler.job import load_schedule
@@ -41,6 +42,7 @@ from pricing.models import (
     DailyPrice,
     Listing,
     Merchant,
+    MissingRow,
     Offer,
     PriceHistory,
     SigningSecret,
@@ -53,8 +55,8 @@ from pricing.price_rules import PriceObservation
 from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
 from tests import databases
+from tests.alerts.test_apprise_services import answer_with
 from tests.cast import described
-from tests.feeds.server import database_url
 from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
@@ -68,13 +70,18 @@ from winecellar.upgrades import CONVERSIONS
 pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 PERSON = "demo@winecellar.example"
 ALICE = "alice@mailbox.example"
+BOB = "bob@mailbox.example"
+CHARLIE = "charlie@mailbox.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
     *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
-# Columns and tables that an upgrade rewrites on purpose, with the reason.
-REWRITTEN: dict[str, str] = {}
+# Tables that an upgrade empties or drops on purpose, with the reason.
+DISCARDED = {
+    "cellars_bottlefacts": "a cache, which cellars_rowfacts has replaced",
+    "cellars_nightprice": "the prices that one night has frozen for itself, which cellars_frozenprice has replaced",
+}
 
 Values = dict[str, Any]
 
@@ -82,26 +89,11 @@ Values = dict[str, Any]
 @pytest.fixture(scope="module", params=RELEASES)
 def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_blocker: Any) -> Iterator[Values]:
     """The default connection leads to the released database, upgraded; the value is what each column held before."""
-    with django_db_blocker.unblock():
-        tests = connection.settings_dict["NAME"]
-        name = f"released_{tests}"
-        url = database_url().replace(f"/{tests}", f"/{name}", 1)
+    with django_db_blocker.unblock(), dumps.connect_to(request.param):
         with connection.cursor() as cursor:
-            cursor.execute(f'DROP DATABASE IF EXISTS "{name}" WITH (FORCE)')
-            cursor.execute(f'CREATE DATABASE "{name}"')
-        dumps.restore(request.param, url)
-        with psycopg.connect(url) as session:
-            before = digest_columns(session)
-        connection.close()
-        connection.settings_dict["NAME"] = name
-        try:
-            call_command("migrate", verbosity=0)
-            yield before
-        finally:
-            connection.close()
-            connection.settings_dict["NAME"] = tests
-            with connection.cursor() as cursor:
-                cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
+            before = digest_columns(cursor)
+        call_command("migrate", verbosity=0)
+        yield before
 
 
 def digest_columns(session: Any) -> Values:
@@ -129,15 +121,17 @@ def signed_in(email: str) -> Client:
 def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
     with connection.cursor() as cursor:
         after = digest_columns(cursor)
-    assert {column for column, before in upgraded.items() if after.get(column) != before} <= REWRITTEN.keys()
+    changed = {column for column, before in upgraded.items() if after.get(column) != before}
+    assert {column for column in changed if column.partition(".")[0] not in DISCARDED} == set()
 
 
 def test_each_table_has_the_rows_that_the_release_counted(upgraded: Values, request: pytest.FixtureRequest) -> None:
     counted = json.loads((HERE / request.node.callspec.params["upgraded"] / "rows.json").read_text())
     counted.pop("accounts_session", None)  # the dump of 2be6da4 has one less than was counted
+    kept = counted.keys() - GROWING - DISCARDED.keys()
     with connection.cursor() as cursor:
-        found = {table: cursor.execute(f'SELECT count(*) FROM "{table}"').fetchone()[0] for table in counted}
-    assert {table for table in counted.keys() - GROWING if found[table] != counted[table]} == set()
+        found = {table: cursor.execute(f'SELECT count(*) FROM "{table}"').fetchone()[0] for table in kept}
+    assert {table for table in kept if found[table] != counted[table]} == set()
 
 
 @pytest.fixture(scope="module")
@@ -251,6 +245,8 @@ def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request:
     preview = preview_file(cellar=anew, file_name="cellar.csv", content=export, now=timezone.now())
     apply_import(cellar=anew, import_id=preview.pk, now=timezone.now())
     assert bottles(anew) == bottles(theirs) != []
+    families = set(theirs.bottles.exclude(relative=None).values_list("name", "family_id"))
+    assert families <= set(anew.bottles.values_list("name", "family_id"))
     assert diary(anew) == diary(theirs) or request.node.callspec.params["upgraded"] == "2be6da4"  # it exported none
     for cellar in (anew, theirs):
         before = bottles(cellar), diary(cellar)
@@ -262,7 +258,8 @@ def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request:
 
 
 def diary(cellar: Cellar) -> list[tuple[Any, ...]]:
-    entries = cellar.entries.values_list("bottle__name", "name", "quantity", "how", "on", "rating", "in_stars", "note")
+    verdict = ("rating", "in_stars", "liked", "is_flawed", "note")
+    entries = cellar.entries.values_list("bottle__name", "name", "quantity", "how", "on", *verdict)
     return sorted(entries, key=str)
 
 
@@ -384,7 +381,7 @@ def collect_emails() -> list[tuple[str, str]]:
     """Handles all deliveries, and returns the recipient of each new email with the first price in its subject."""
     while run_pending(delayed=True):
         pass
-    emails = sorted((email.to[0], re.findall(r"\$\d+", email.subject)[0]) for email in mail.outbox)
+    emails = sorted((email.to[0], re.findall(r"\$\d+(?:\.[1-9]\d)?", email.subject)[0]) for email in mail.outbox)
     mail.outbox.clear()
     return emails
 
@@ -401,12 +398,17 @@ def send_price(merchant_id: str, wine_id: str, price: int) -> None:
     )
 
 
+def set_clock(monkeypatch: pytest.MonkeyPatch, start: datetime) -> None:
+    """Moves the clock on whenever it is read, so that no email waits for the pause after another."""
+    minutes = count()
+    for clock in (timezone, database):
+        monkeypatch.setattr(clock, "now", lambda: start + timedelta(minutes=next(minutes)))
+
+
 @pytest.fixture
 def without_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Moves the clock on whenever it is read, so that no email waits for the pause after another."""
-    now = timezone.now
-    minutes = count()
-    monkeypatch.setattr(timezone, "now", lambda: now() + timedelta(minutes=next(minutes)))
+    """Starts the clock just after the release's last message, whatever today's date is."""
+    set_clock(monkeypatch, Delivery.objects.latest("published_at").published_at)
 
 
 @pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
@@ -499,3 +501,87 @@ def test_its_order_names_the_merchants_product(upgraded: Values) -> None:
         "HL-3",
         "Barolo Bricco Alto",
     )
+
+
+@pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
+def test_its_thirteen_waiting_deliveries_give_four_emails_with_any_key(upgraded: Values, without_pauses: None) -> None:
+    assert Delivery.objects.count() == 13
+    while run_pending(delayed=True):
+        pass
+    [to_alice] = [email.body for email in mail.outbox if email.to == [ALICE]]
+    assert re.findall(r"(\$[\d.]+) at Harrow Lane Wines", to_alice) == ["$37.00", "$48.00"]
+    assert collect_emails() == [(ALICE, "$37"), (CHARLIE, "$57"), (PERSON, "$41.50"), (PERSON, "$66")]
+    assert not Delivery.objects.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
+def test_its_snooze_and_its_held_back_drop_give_two_more_emails_and_a_push_when_they_are_due(
+    upgraded: Values, without_pauses: None, monkeypatch: pytest.MonkeyPatch, settings: Any
+) -> None:
+    settings.SECRET_KEY = "released-sample-site-fedcba9876543210fedcba9876543210"
+    settings.ALERT_SERVERS = ["http://127.0.0.1:8160"]
+    pushes = answer_with(monkeypatch, 200)
+    collect_emails()
+    run_job("alert-snoozes")
+    assert (collect_emails(), pushes) == ([], [])
+
+    set_clock(monkeypatch, datetime(2027, 1, 7, tzinfo=UTC))
+    run_job("alert-snoozes")
+    assert collect_emails() == [(ALICE, "$42"), (BOB, "$92")]
+    assert [(push.url, "$92.00" in str(push.body)) for push in pushes] == [("http://127.0.0.1:8160/", True)]
+
+
+@pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
+def test_its_alerts_of_each_kind_remember_what_they_have_reported_and_go_on(
+    upgraded: Values, without_pauses: None
+) -> None:
+    collect_emails()
+    awaited = Wine.objects.create(id="wn_awaited", name="Taurasi", producer="Cantina Ravello", vintage=2016)
+    described(awaited)
+    steps = [
+        ("no price, just below the reported one", "wn_165ab05d8c4b", 41, []),
+        ("no price", "wn_165ab05d8c4b", 35, [PERSON]),
+        ("snoozed", "wn_30937e25c9e8", 30, []),
+        ("any vintage, just below the reported price", "wn_a1f28c661e08", 59, []),
+        ("any vintage", "wn_a1f28c661e08", 50, [PERSON]),
+        ("the search, just below the noted price", "wn_25dc4a585aaa", 54, []),
+        ("the search", "wn_25dc4a585aaa", 45, [ALICE]),
+        ("the search's minus", "wn_0bf0535cd4db", 60, []),
+        ("the wish from a file", "wn_403e7fa5de75", 30, [ALICE]),
+        ("another wine of that wish's producer", "wn_409367aae7b3", 30, []),
+        ("the wish for an own bottle", awaited.pk, 50, [PERSON]),
+        ("the percentage, just below the reported price", "wn_576b2e0550e5", 26, []),
+        ("the percentage", "wn_576b2e0550e5", 20, [CHARLIE]),
+        ("the low", "wn_7e50670349cf", 25, [CHARLIE]),
+        ("the reworded title", "wn_3d726b23352f", 24, [CHARLIE]),
+        ("paused", "wn_c883396aee1e", 30, []),
+        ("the silent one", "wn_56acbc160e0b", 29, [CHARLIE]),
+    ]
+    for alert, wine_id, price, recipients in steps:
+        send_price("mch_1101", wine_id, price)
+        assert collect_emails() == [(recipient, f"${price}") for recipient in recipients], alert
+
+
+@pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
+@pytest.mark.parametrize(
+    ("user", "address", "texts"),
+    [
+        (ALICE, "/alerts", ["falcorosso barolo or barbaresco -riserva", "Snoozed until"]),
+        (CHARLIE, "/alerts", ["Weingut Ostrau Blaufränkisch", "No prices from 127.0.0.1", "10% less", "New low"]),
+        (ALICE, "/cellar/diary", ["Needs time", "4.5 stars", "With friends", "Liked", "Didn’t like", "Flawed bottle"]),
+        (PERSON, "/cellar/bottles/22", ["no shop lists your vintage"]),
+        (PERSON, "/cellar/bottles/24", ["91/100"]),
+        (PERSON, "/cellar/bottles/27", ["Alice", "Needs time"]),
+    ],
+)
+def test_its_people_find_their_alerts_bottles_and_likes(
+    upgraded: Values, without_pauses: None, user: str, address: str, texts: list[str]
+) -> None:
+    page = signed_in(user).get(address).content.decode()
+    assert [text for text in texts if text not in page] == []
+
+
+@pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
+def test_its_offers_stay_lapsed_and_its_missing_row_stays_warned_of(upgraded: Values) -> None:
+    assert Offer.objects.filter(merchant="mch_127_0_0_1_8161", withdrawn_at=F("lapsed_at")).count() == 2
+    assert list(MissingRow.objects.values_list("merchant", "source_id")) == [("mch_1101", "HL-13")]
