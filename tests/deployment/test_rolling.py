@@ -188,7 +188,8 @@ def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple
     dumps.restore(PREVIOUS_RELEASE, url)
     with psycopg.connect(url, autocommit=True) as database:
         merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
-        unsold = [wine for (wine,) in database.execute("SELECT id FROM pricing_wine ORDER BY id")]
+        public = "SELECT wine_id FROM pricing_winedocument ORDER BY wine_id"  # the index has no private wines
+        unsold = [wine for (wine,) in database.execute(public)]
 
         def keep_selling() -> None:
             """Adds wines, so that each step both creates offers and changes those of the steps before."""
