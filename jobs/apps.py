@@ -8,6 +8,7 @@ from django.db.models.signals import post_migrate, post_save, pre_migrate, pre_s
 
 from jobs.conf import DEFAULTS, MODULES, PREFIX, project, settings, uses_plain_names
 from jobs.lib import deprecation
+from jobs.router import install_router
 
 
 class JobsConfig(AppConfig):
@@ -24,8 +25,6 @@ class JobsConfig(AppConfig):
                 if not hasattr(project, name):
                     setattr(project, name, getattr(settings, name))
         deprecation.apply_old_settings(project)
-        if any(database.get("ENGINE") != "django.db.backends.postgresql" for database in project.DATABASES.values()):
-            project.DATABASE_ROUTERS = ["jobs.router.PostgresOnlyRouter", *project.DATABASE_ROUTERS]
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)
@@ -33,6 +32,7 @@ class JobsConfig(AppConfig):
         from jobs.lib.database.sessions import set_up_session
         from jobs.queue import fixtures
 
+        install_router()
         pre_migrate.connect(create_tables_without_migrations, sender=self)
         post_migrate.connect(empty_after_flush, sender=self)
         post_migrate.connect(sync_after_migrate, sender=self)
@@ -41,6 +41,7 @@ class JobsConfig(AppConfig):
         post_save.connect(fixtures.advance_sequence, sender="jobs.LoggedMessage")
         post_save.connect(fixtures.advance_sequence, sender="jobs.Delivery")
         setting_changed.connect(forget_declarations)
+        setting_changed.connect(keep_router_first)
         connection_created.connect(set_up_session)
         logs.use_standard_logging()
         tracing.set_up()
@@ -75,6 +76,12 @@ def sync_after_migrate(using: str = DEFAULT_DB_ALIAS, **_: Any) -> None:
         declared.ensure_subscriptions()
         declared.update_subscriptions()
         store.sync_jobs(load_schedule().values())
+
+
+def keep_router_first(setting: str, **_: Any) -> None:
+    """Installs the router again when a test replaces the project's routers with `override_settings`."""
+    if setting == "DATABASE_ROUTERS":
+        install_router()
 
 
 def forget_declarations(setting: str, **_: Any) -> None:

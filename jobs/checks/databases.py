@@ -4,12 +4,11 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from django.core.checks import CheckMessage, Error, Tags, register
-from django.db import DEFAULT_DB_ALIAS, connection, router
+from django.db import DEFAULT_DB_ALIAS, connection
 from psycopg import IsolationLevel
 
 from jobs.conf import settings
 from jobs.lib.database import fetch_value, is_postgres
-from jobs.models import Subscription
 from jobs.routes import task_queues
 
 
@@ -36,12 +35,6 @@ def check_database_options(**_: Any) -> Iterable[CheckMessage]:
             "The default database has AUTOCOMMIT turned off, so workers would commit nothing.",
             hint="Remove the setting, and use transaction.atomic() or ATOMIC_REQUESTS.",
             id="jobs.E026",
-        )
-    if router.db_for_write(Subscription) != DEFAULT_DB_ALIAS:
-        yield Error(
-            "A database router sends the app jobs to another database, but the queue works only in the default one.",
-            hint="Let the router return 'default' or None for the app jobs.",
-            id="jobs.E027",
         )
 
 

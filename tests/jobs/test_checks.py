@@ -159,16 +159,6 @@ def test_database_options_that_cannot_work_are_refused_with_the_remedy(
     assert [(message.id, message.hint.split()[0]) for message in found] == ([(check, "Remove")] if check else [])
 
 
-class ToAnotherDatabase:
-    def db_for_write(self, model: Any, **_: Any) -> str:
-        return "other"
-
-
-def test_a_router_that_moves_the_queue_is_refused(settings: Any) -> None:
-    settings.DATABASE_ROUTERS = [ToAnotherDatabase()]
-    assert "jobs.E027" in ids()
-
-
 @pytest.mark.django_db
 def test_a_server_with_another_isolation_level_is_refused() -> None:
     connection.cursor().execute("SET LOCAL default_transaction_isolation = 'repeatable read'")
