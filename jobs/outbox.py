@@ -18,7 +18,7 @@ from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
 from jobs.messages import NOT_INHERITED, NewMessage, dumps
-from jobs.queue import notifications, routing
+from jobs.queue import declared, notifications, routing
 
 log = structlog.get_logger(__name__)
 
@@ -127,6 +127,7 @@ def _notify(cursor: CursorWrapper, types: Sequence[str]) -> None:
         notifications.notify_workers(reached)
     elif types:
         log.info("outbox.no_subscriber", types=types)
+    declared.warn_of_missed_routes(types, reached=len({subscription for subscription, _ in reached}))
 
 
 def follow_up(cause: Mapping[str, str], *, caused_by: str) -> dict[str, str]:

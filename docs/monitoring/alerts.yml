@@ -144,6 +144,12 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/new-subscription.md
+      - alert: RouteNotMigrated
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="route-not-migrated"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/new-subscription.md
       - alert: DeadLettersOverdue
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="dead-letters-overdue"})'
         labels: {severity: page}

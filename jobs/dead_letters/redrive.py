@@ -21,6 +21,7 @@ from django.db import connection, transaction
 from jobs.conf import settings
 from jobs.dead_letters import dry_run, store
 from jobs.dead_letters.redrive_rules import Finish, Send, Stop, Wait, next_action
+from jobs.errors import PermanentError
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
 from jobs.lib import database
 from jobs.messages import Message, NewMessage
@@ -47,7 +48,9 @@ def step(redrive_id: int) -> RedriveTurn:
     with transaction.atomic():
         run = Redrive.objects.select_for_update(skip_locked=True).filter(pk=redrive_id).first()
         if run is None:
-            return RedriveTurn(more=Redrive.objects.filter(pk=redrive_id, ended_at=None).exists(), delay=POLL_INTERVAL)
+            if not Redrive.objects.filter(pk=redrive_id).exists():
+                raise PermanentError(f"There is no redrive {redrive_id}.")
+            return RedriveTurn(more=True, delay=POLL_INTERVAL)
         if run.ended_at:
             return RedriveTurn(more=False)
         store.settle_applied(run.pk)
@@ -82,6 +85,16 @@ def command(redrive_id: int) -> NewMessage:
     return NewMessage(RUN_REDRIVE, f"redrive:{redrive_id}", {"redrive_id": redrive_id})
 
 
+def resume_abandoned() -> None:
+    """Publishes a command for each redrive that has not ended and has none. Call it in a transaction.
+
+    An operator may have discarded the command, and a worker of 0.5.0 dropped it if a replica lacked the redrive.
+    """
+    for redrive_id in store.find_abandoned(RUN_REDRIVE):
+        publish([command(redrive_id)])
+        log.warning("redrive.resumed", redrive=redrive_id)
+
+
 def check(message: Message) -> None:
     """Raises PermanentError for a command that names no redrive."""
     message.number("redrive_id")
@@ -90,8 +103,8 @@ def check(message: Message) -> None:
 def prepare(messages: Sequence[Message]) -> list[int | None]:
     """Returns the redrives' ids, or None for those that have ended."""
     ids = [message.number("redrive_id") for message in messages]
-    running = set(Redrive.objects.filter(pk__in=ids, ended_at=None).values_list("pk", flat=True))
-    return [id_ if id_ in running else None for id_ in ids]
+    ended = set(Redrive.objects.filter(pk__in=ids, ended_at__isnull=False).values_list("pk", flat=True))
+    return [None if id_ in ended else id_ for id_ in ids]
 
 
 def perform(redrive_id: int) -> RedriveTurn:

@@ -23,7 +23,7 @@ from jobs import labels
 from jobs.conf import settings
 from jobs.dead_letters import dry_run, expiry, store
 from jobs.dead_letters.filters import Selection
-from jobs.dead_letters.redrive import command
+from jobs.dead_letters.redrive import command, resume_abandoned
 from jobs.hooks import load_dead_letter_hooks
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
@@ -247,6 +247,7 @@ def stop(*, redrive_id: int, by: str, note: str, now: datetime) -> bool:
             details = {"redrive": redrive_id}
             store.write_audit(by=by, action="stop", selection="", ids=[], note=note, details=details)
             log.info("redrive.stop_requested", redrive=redrive_id)
+        resume_abandoned()  # a worker carries out the stop, for which the redrive needs its command
     return stopped
 
 

@@ -159,6 +159,12 @@ QUEUE_ALARMS = {
     ),
     "type-unsubscribed": Alarm("No subscription receives {subject}", WARN, "new-subscription"),
 }
+ROUTE_ALARMS = {
+    # It waits, because a deployment runs `migrate` and restarts the monitor at different moments.
+    "route-not-migrated": Alarm(
+        "{subject} is missing messages", WARN, "new-subscription", opens_after="ALARM_OPENS_AFTER"
+    ),
+}
 DEAD_LETTER_ALARMS = {
     "dead-letters-overdue": Alarm("Dead letters from {subject} are overdue", PAGE, "dead-letters"),
     "dead-letters-undecided": Alarm(
@@ -201,7 +207,14 @@ DATABASE_ALARMS = {
 }
 # Causes come before their symptoms.
 ALARMS = (
-    DATABASE_ALARMS | PROCESS_ALARMS | CHECK_ALARMS | BREAKER_ALARMS | QUEUE_ALARMS | DEAD_LETTER_ALARMS | JOB_ALARMS
+    DATABASE_ALARMS
+    | PROCESS_ALARMS
+    | CHECK_ALARMS
+    | BREAKER_ALARMS
+    | QUEUE_ALARMS
+    | ROUTE_ALARMS
+    | DEAD_LETTER_ALARMS
+    | JOB_ALARMS
 )
 
 

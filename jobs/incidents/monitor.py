@@ -19,6 +19,7 @@ from django.db import Error
 from django.db.models import Max, Min, Sum
 
 from jobs.conf import settings
+from jobs.dead_letters.redrive import resume_abandoned
 from jobs.dead_letters.store import counting
 from jobs.downtime.running_time import read_downtimes
 from jobs.hooks import database_disk_is_full, load_dead_letter_hooks
@@ -33,6 +34,7 @@ from jobs.incidents.alarms import (
     JOB_ALARMS,
     PROCESS_ALARMS,
     QUEUE_ALARMS,
+    ROUTE_ALARMS,
     Condition,
     HealthCheck,
     condition,
@@ -60,7 +62,7 @@ from jobs.metrics import postgres, queue_sampler
 from jobs.metrics.history import ARRIVAL_SLOT
 from jobs.models import Breaker, PartitionCount, Process, Subscription
 from jobs.processes import registry
-from jobs.queue import settle
+from jobs.queue import declared, settle
 from jobs.scheduler.job import load_schedule
 
 log = structlog.get_logger(__name__)
@@ -137,6 +139,7 @@ class Monitor:
         finishes_in_time("monitor's heartbeat", self._record_heartbeat, limit=settings.MONITORING_TIME_LIMIT)
         queue_sampler.sample_queue()
         probe_idle_breakers()
+        finishes_in_time("resume redrives", resume_abandoned, limit=settings.MONITORING_TIME_LIMIT)
         succeeded = evaluate(now, self._due_checks)
         notifications.send_pending(now)
         self._ping(succeeded=succeeded)
@@ -217,6 +220,7 @@ def health_checks() -> list[HealthCheck]:
         HealthCheck(DEAD_LETTER_ALARMS, _check_dead_letters),
         HealthCheck(BREAKER_ALARMS, _check_providers),
         HealthCheck(QUEUE_ALARMS, lambda now: check_queue_metrics(read_queue_metrics(now))),
+        HealthCheck(ROUTE_ALARMS, lambda now: rules.check_routes(declared.find_unmigrated_types())),
         HealthCheck(DATABASE_ALARMS, lambda now: rules.check_database(postgres.read_server(), settings)),
         *product_checks(),
     ]

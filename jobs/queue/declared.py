@@ -1,11 +1,21 @@
-"""Keeps the subscriptions in the database as the code declares them."""
+"""Keeps the subscriptions in the database as the code declares them, and notices when they are not."""
 
 from __future__ import annotations
 
+import sys
+from collections.abc import Sequence
+from functools import cache
+
+import structlog
+
+from jobs.conf import settings
 from jobs.lib.database import execute
+from jobs.messages import is_task
 from jobs.models import Subscription
 from jobs.queue.months import ensure_message_partitions
 from jobs.subscriptions import load_routes
+
+log = structlog.get_logger(__name__)
 
 CREATE_PARTITION_ROWS = """
 INSERT INTO jobs_partition (subscription_id, part)
@@ -54,6 +64,40 @@ def update_subscriptions() -> None:
         declared = {"message_types": list(route.message_types), "ordered": route.ordered, "salt": route.salt}
         if any(getattr(subscription, name) != value for name, value in declared.items()):
             Subscription.objects.filter(pk=subscription.pk).update(**declared)
+
+
+def find_unmigrated_types() -> dict[str, list[str]]:
+    """Returns, by route, the declared message types that its subscription lacks, or all if it has no subscription.
+
+    Tasks are left out, since `enqueue` creates the subscriptions that it needs.
+    """
+    stored = dict(Subscription.objects.values_list("name", "message_types"))
+    unmigrated = {}
+    for name, route in load_routes().items():
+        lacking = set(route.message_types) - set(stored.get(name, ()))
+        if types := sorted(type_ for type_ in lacking if not is_task(type_)):
+            unmigrated[name] = types
+    return unmigrated
+
+
+def warn_of_missed_routes(types: Sequence[str], *, reached: int) -> None:
+    """Logs a warning if messages of these types have reached fewer subscriptions than there are routes for them.
+
+    It runs no query. It also imports no handlers, so it does nothing in a web server that has not loaded the routes.
+    The system checks load them for `runserver` and other commands.
+    """
+    if all(map(is_task, types)) or settings.QUEUE_ROUTES not in sys.modules:
+        return
+    published = set(types)
+    routes = tuple(name for name, route in load_routes().items() if not published.isdisjoint(route.message_types))
+    if reached < len(routes):
+        _warn_once(routes, reached)
+
+
+@cache
+def _warn_once(routes: tuple[str, ...], reached: int) -> None:
+    problem = f"Messages reached only {reached} of these routes. Run manage.py migrate."
+    log.warning("route.not_migrated", routes=", ".join(routes), problem=problem)
 
 
 def subscription_ids() -> dict[str, int]:

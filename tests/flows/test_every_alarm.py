@@ -178,6 +178,12 @@ def nobody_receives_a_type(site, request):
     site.run_for(STEP)
 
 
+@opens("route-not-migrated")
+def migrate_is_forgotten(site, request):
+    Subscription.objects.filter(name="price-history").update(message_types=[])
+    site.run_for(9 * MINUTE, 3 * MINUTE)
+
+
 def dead_letter_waits_for(site, time):
     with transaction.atomic():
         publish([NewMessage("wine.price_changed", "wn_1", {})])

@@ -27,6 +27,7 @@ from jobs.dead_letters.store.reading import (
 from jobs.dead_letters.store.redriving import (
     count_outcomes,
     failures_again,
+    find_abandoned,
     fingerprints_not_refused,
     lock_queued,
     refuse,
@@ -47,6 +48,7 @@ __all__ = [
     "decide",
     "exclude_newer",
     "failures_again",
+    "find_abandoned",
     "fingerprints_not_refused",
     "iterate_messages",
     "last_decided_at",

@@ -10,6 +10,7 @@ from jobs.dead_letters.store.reading import load_messages
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
+from jobs.models import Subscription
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
 from jobs.queue import ledger
 
@@ -77,6 +78,27 @@ WHERE l.redrive_id = %s AND l.outcome = 'sent' AND EXISTS {ledger.row_of("l.subs
 def settle_applied(redrive: int) -> None:
     """Settles the sent dead letters that the ledger has as applied."""
     execute(SETTLE_APPLIED, [redrive])
+
+
+# A command that is an undecided dead letter still counts: it has an alarm, and another one would fail in the same way.
+ABANDONED = """
+SELECT r.id FROM jobs_redrive r
+WHERE r.ended_at IS NULL
+  AND NOT EXISTS (SELECT FROM jobs_delivery d WHERE d.subscription_id = %(id)s AND d.key = 'redrive:' || r.id)
+  AND NOT EXISTS (
+      SELECT FROM jobs_deadletter l
+      WHERE l.subscription_name = %(name)s AND l.waits_from IS NOT NULL AND l.key = 'redrive:' || r.id
+  )
+ORDER BY r.id
+"""
+
+
+def find_abandoned(command_type: str) -> list[int]:
+    """Returns the redrives that have not ended, and that no command of this type will continue."""
+    subscription = Subscription.objects.filter(message_types__contains=[command_type]).values("id", "name").first()
+    if subscription is None:  # a new command would reach no worker either
+        return []
+    return [redrive for (redrive,) in fetch_tuples(ABANDONED, subscription)]
 
 
 def count_outcomes(redrive: int) -> dict[str, int]:

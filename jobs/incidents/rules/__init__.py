@@ -13,7 +13,7 @@ from jobs.incidents.rules.dead_letters import WaitingDeadLetters, check_dead_let
 from jobs.incidents.rules.lifecycle import IncidentStep, next_step
 from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes, describe_downtime
 from jobs.incidents.rules.providers import RejectedMessages, check_breakers
-from jobs.incidents.rules.queue import check_arrivals, check_queue, check_unsubscribed_types
+from jobs.incidents.rules.queue import check_arrivals, check_queue, check_routes, check_unsubscribed_types
 from jobs.incidents.rules.schedule import JobFacts, RunFacts, check_job
 
 __all__ = [
@@ -32,6 +32,7 @@ __all__ = [
     "check_job",
     "check_processes",
     "check_queue",
+    "check_routes",
     "check_unsubscribed_types",
     "describe_downtime",
     "describe_outage",

@@ -163,3 +163,9 @@ def check_unsubscribed_types(types: Mapping[str, int]) -> Iterator[Condition]:
             " message log."
         )
         yield condition("type-unsubscribed", type_, summary)
+
+
+def check_routes(unmigrated_types: Mapping[str, Iterable[str]]) -> Iterator[Condition]:
+    for name, types in unmigrated_types.items():
+        summary = f"Its route declares {', '.join(types)}, but it receives no such messages until you run `migrate`."
+        yield condition("route-not-migrated", name, summary)
