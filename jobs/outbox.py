@@ -127,7 +127,7 @@ def _notify(cursor: CursorWrapper, types: Sequence[str]) -> None:
         notifications.notify_workers(reached)
     elif types:
         log.info("outbox.no_subscriber", types=types)
-    declared.warn_of_missed_routes(types, reached=len({subscription for subscription, _ in reached}))
+    declared.warn_of_missed_routes(tuple(types), reached=len({subscription for subscription, _ in reached}))
 
 
 def follow_up(cause: Mapping[str, str], *, caused_by: str) -> dict[str, str]:

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
-from functools import cache
+from functools import lru_cache
 
 import structlog
 
@@ -80,7 +79,8 @@ def find_unmigrated_types() -> dict[str, list[str]]:
     return unmigrated
 
 
-def warn_of_missed_routes(types: Sequence[str], *, reached: int) -> None:
+@lru_cache(maxsize=1_000)  # so that a process compares once, and warns once
+def warn_of_missed_routes(types: tuple[str, ...], *, reached: int) -> None:
     """Logs a warning if messages of these types have reached fewer subscriptions than there are routes for them.
 
     It runs no query. It also imports no handlers, so it does nothing in a web server that has not loaded the routes.
@@ -88,16 +88,10 @@ def warn_of_missed_routes(types: Sequence[str], *, reached: int) -> None:
     """
     if all(map(is_task, types)) or settings.QUEUE_ROUTES not in sys.modules:
         return
-    published = set(types)
-    routes = tuple(name for name, route in load_routes().items() if not published.isdisjoint(route.message_types))
+    routes = [name for name, route in load_routes().items() if set(types) & set(route.message_types)]
     if reached < len(routes):
-        _warn_once(routes, reached)
-
-
-@cache
-def _warn_once(routes: tuple[str, ...], reached: int) -> None:
-    problem = f"Messages reached only {reached} of these routes. Run manage.py migrate."
-    log.warning("route.not_migrated", routes=", ".join(routes), problem=problem)
+        problem = f"Messages reached only {reached} of these routes. Run manage.py migrate."
+        log.warning("route.not_migrated", routes=", ".join(routes), problem=problem)
 
 
 def subscription_ids() -> dict[str, int]:

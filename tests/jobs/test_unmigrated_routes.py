@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def warnings(queue_db, monkeypatch):
     """Returns the routes in each warning so far."""
-    declared._warn_once.cache_clear()
+    declared.warn_of_missed_routes.cache_clear()
     logger = CapturingLogger()
     monkeypatch.setattr(declared, "log", logger)
     return lambda: [call.kwargs["routes"] for call in logger.calls]
@@ -66,6 +66,7 @@ def test_a_new_queue_of_tasks_misses_nothing(warnings, settings):
 
 def test_publishing_imports_no_handlers(send, monkeypatch):
     load_routes.cache_clear()
+    declared.warn_of_missed_routes.cache_clear()
     with monkeypatch.context() as patch:
         patch.delitem(sys.modules, "tests.jobs.routes")
         send("a")
