@@ -60,7 +60,7 @@ class OlderCodeError(TransientError):
 
 
 class NoConnectionError(TransientError):
-    """A database refused a connection before a task or side effect began. It is counted like OlderCodeError."""
+    """Nothing raises this. Task results that release 0.5.0 has stored can name it, and `exception_class` imports it."""
 
 
 class NotAttemptedError(Exception):

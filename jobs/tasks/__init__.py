@@ -9,8 +9,8 @@ periodic_tasks  lets a task declare its schedule
 cancelling      cancels tasks that wait or run
 routes          declares two subscriptions for each queue name
 ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other
-atomic_refusals lets an atomic task wait for another database that has refused its connection
 attempts        calls a task and sends its signals, for both; bookkeeping notes attempts in the results
+event_loop      runs async tasks; attempt_threads runs their threads, and closes the connections of those
 messages        turns a call of a task into a message, and back
 results         builds the API's results from the rows of store.py
 api             finds the API: django.tasks, or its backport for Django 5.2

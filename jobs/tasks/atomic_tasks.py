@@ -22,14 +22,13 @@ from django.db import OperationalError, connection, transaction
 from jobs.lib import tracing
 from jobs.lib.database import fetch_value
 from jobs.messages import Message
-from jobs.tasks import atomic_refusals, attempts, store
+from jobs.tasks import attempts, store
 from jobs.tasks.api import TaskResult, TaskResultStatus, task_started
 from jobs.tasks.attempts import Succeeded
 from jobs.tasks.bookkeeping import note_failure, note_starts
 from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskRow
 from jobs.worker.external.children.slot import past_time_limit
-from jobs.worker.retries import got_no_connection
 
 CONTEXT = "_jobs_context"  # the attribute with which an error takes its task's context through the rollback
 SET_TIMEOUT = "SELECT set_config('statement_timeout', %s, true)"
@@ -40,9 +39,6 @@ def apply(messages: Sequence[Message]) -> None:
     blank = tracing.context_with_current_span()
     blank.run(structlog.contextvars.bind_contextvars, **structlog.contextvars.get_contextvars())
     all_started = note_starts(messages)
-    for started in all_started:
-        if started:
-            atomic_refusals.raise_if_refused(started, is_alone=len(messages) == 1)
     for started, message in zip(all_started, messages, strict=True):  # `messages` stops a slow batch
         if started is None:
             continue
@@ -54,8 +50,6 @@ def apply(messages: Sequence[Message]) -> None:
             if len(messages) == 1:  # otherwise the batch is repeated in halves
                 context.run(attempts.log_failure, message, error)
                 vars(error)[CONTEXT] = context
-            elif got_no_connection(error):
-                atomic_refusals.keep_until_alone(message, error)
             raise
         if transaction.get_rollback():
             return  # the consumer reports what broke the transaction

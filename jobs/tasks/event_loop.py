@@ -1,6 +1,7 @@
 """Runs the async tasks of a process in one event loop, so that they can keep a client and its connections.
 
-Guarantee: an attempt ends as if the loop were its own. Its asyncio tasks are cancelled, and its threads are waited for.
+Guarantee: an attempt ends as if the loop were its own. Its asyncio tasks are cancelled, and its threads are waited for,
+so that none of them runs beside the next attempt.
 
 Only `async_to_sync` brings a task's queries back to the calling thread, and it has no public way to name a loop. So we
 set the two attributes of asgiref by which it finds the loop of an ASGI server.
@@ -15,9 +16,12 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from contextvars import Context, ContextVar
+from functools import partial
 from typing import Any
 
 from asgiref.sync import SyncToAsync, async_to_sync
+
+from jobs.tasks.attempt_threads import AttemptThreads
 
 # By process id. A fork keeps its parent's loop, since closing it would unregister the parent's sockets.
 _loops: dict[int, asyncio.AbstractEventLoop] = {}
@@ -29,7 +33,7 @@ class _AsyncAttempt:
 
     def __init__(self) -> None:
         self.tasks: set[asyncio.Task[Any]] = set()
-        self.threads = ThreadPoolExecutor(thread_name_prefix="asyncio")
+        self.threads = AttemptThreads()
         self.has_ended = False
 
     async def run(self, function: Callable[[], Awaitable[Any]]) -> Any:
@@ -50,8 +54,12 @@ _attempt: ContextVar[_AsyncAttempt | None] = ContextVar("async_attempt", default
 def run(function: Callable[[], Awaitable[Any]]) -> Any:
     """Awaits a function in the loop of this process. What it passes to `sync_to_async` runs in the calling thread."""
     attempt = _AsyncAttempt()
-    with attempt.threads, _as_main_loop(_loop_of_this_process()):
-        return async_to_sync(attempt.run)(function)
+    try:
+        with _as_main_loop(_loop_of_this_process()):
+            return async_to_sync(attempt.run)(function)
+    finally:
+        attempt.has_ended = True  # also if a signal's handler has raised an error here, and the function goes on
+        attempt.threads.end()
 
 
 @contextmanager
@@ -101,5 +109,5 @@ class _ThreadsByAttempt(ThreadPoolExecutor):
     def submit(self, function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
         attempt = _attempt.get()
         if attempt and not attempt.has_ended:
-            return attempt.threads.submit(function, *args, **kwargs)
+            return attempt.threads.submit(partial(function, *args, **kwargs))
         return super().submit(function, *args, **kwargs)

@@ -23,7 +23,6 @@ from jobs.downtime.running_time import read_downtimes_of_subscription
 from jobs.errors import (
     AwayError,
     LeaseLostError,
-    NoConnectionError,
     NotAttemptedError,
     OlderCodeError,
     PermanentError,
@@ -53,7 +52,7 @@ LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
 POSTPONED_SECONDS = 0.1
 MAX_MASKED = 4_000  # characters; more than is stored
 # Errors that use no attempt, until we have tried for settings.OUTAGE_RETRY_PERIOD.
-ExcusedError = AwayError | ThrottledError | OlderCodeError | NoConnectionError
+ExcusedError = AwayError | ThrottledError | OlderCodeError
 
 
 class WorkerCrashError(Exception):
@@ -81,7 +80,7 @@ def settle_failure(
         requeue_unfinished(held, route, message, stopped)
         return False
     excused_retry = _excused_retry(held, route, message, error, until_probe)
-    if excused_retry and isinstance(error, OlderCodeError | NoConnectionError):
+    if excused_retry and isinstance(error, OlderCodeError):
         _requeue_unattempted(held, route, message, error, delay=excused_retry.delay)
         return False
     decision = excused_retry or decide(route, message, error, tries=message.receive_count)
@@ -190,14 +189,11 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
 def _requeue_unattempted(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, delay: float
 ) -> None:
-    """Lets a message wait for newer code or for a connection. What is counted here opens an alarm."""
+    """Lets a message wait for newer code. What is counted here opens an alarm."""
     reason = settle.clean_text(reason_of(error), 300).partition("\n")[0]
     log.warning("delivery.not_attempted", subscription=route.name, **_log_fields(message, error), reason=reason)
     requeue_unfinished(held, route, message, NotAttemptedError(reason), delay=delay)
-    if isinstance(error, OlderCodeError):
-        worker_counters.count_unknown_types(held.partition, [task_name(message.type, message.body)])
-    else:
-        worker_counters.count_refused_connection(held.partition.subscription, reason)
+    worker_counters.count_unknown_types(held.partition, [task_name(message.type, message.body)])
     handler_failed.send(None, error=error, event_id=message.event_id)
 
 

@@ -15,8 +15,8 @@ from datetime import timedelta
 from enum import StrEnum
 
 from jobs.conf import settings
-from jobs.errors import ChildDiedError, NoConnectionError, PermanentError, TransientError
-from jobs.lib.database import database_is_unavailable, failed_to_connect
+from jobs.errors import ChildDiedError, PermanentError, TransientError
+from jobs.lib.database import database_is_unavailable
 from jobs.models import DeadLetter
 
 
@@ -69,24 +69,6 @@ def classify(error: BaseException) -> FailureKind:
     if isinstance(error, TransientError | TimeoutError | ConnectionError) or database_is_unavailable(error):
         return FailureKind.TRANSIENT
     return FailureKind.UNCLASSIFIED
-
-
-def got_no_connection(error: BaseException) -> bool:
-    """Returns whether a database has refused a connection, also if the handler has raised its own error from that."""
-    causes = [error.__cause__] if error.__cause__ else []
-    return any(map(failed_to_connect, [error, *causes]))
-
-
-def excuse_refused_connection(error: BaseException) -> BaseException:
-    """Returns a NoConnectionError for a refused connection, and any other error as it is.
-
-    Use it only for code that may be repeated for free, never for a task or a side effect that has begun.
-    """
-    if isinstance(error, PermanentError) or not got_no_connection(error):
-        return error
-    excused = NoConnectionError(reason_of(error))
-    excused.__cause__ = error
-    return excused
 
 
 def shortest_wait(error: BaseException) -> float:

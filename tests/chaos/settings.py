@@ -2,9 +2,8 @@
 in seconds; timeouts that depend on the lease are shortened with it.
 """
 
-from tests.chaos.steady import LIMITED
 from winecellar.settings import *  # noqa: F403
-from winecellar.settings import DATABASES, env, timedelta
+from winecellar.settings import env, timedelta
 
 QUEUE_ROUTES = "tests.chaos.routes"
 # The product guarantees this time, and long runs keep it. A run of one minute cannot wait for it five times.
@@ -25,7 +24,6 @@ if CHAOS_LEASE < PROMISED_LEASE:
     PAYMENT_TIMEOUT = timedelta(seconds=5)
     OUTAGE_LONGEST_WAIT = timedelta(seconds=2 * CHAOS_LEASE)
     REDRIVE_TURN = timedelta(seconds=1)
-DATABASES = {**DATABASES, LIMITED: {**DATABASES["default"], "USER": LIMITED}}
 TASKS = {
     "default": {
         "BACKEND": "jobs.tasks.backend.QueueBackend",

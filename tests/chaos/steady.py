@@ -18,7 +18,7 @@ STEADY_WORKERS = 2
 # starts within two seconds; the rest is for two busy cores.
 LONGEST_WAIT = 10.0
 RECONNECT_SECONDS = 6.0
-LIMITED = "limited"  # the alias and the role with which tasks connect. No limit applies to a superuser
+LIMITED = "limited"  # the role with which tasks connect. No limit applies to a superuser
 EVERYBODY = "server"
 # The kinds of tasks whose first attempt fails, with its error. All others are healthy.
 TASK_ERRORS = {"out of memory": "ChildDiedError", "segfault": "ChildDiedError", "hang": "TimeLimitError"}

@@ -11,9 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from django.conf import settings
-from django.db import Error, connections
+from django.db import Error, connection
 
-from jobs.lib.database import failed_to_connect
 from tests.chaos.steady import LIMITED, TASK_ERRORS
 from tests.jobs.tasks.examples import task
 
@@ -46,11 +45,16 @@ def behave(context: Any, kind: str) -> None:
 
 
 def _hold_connection() -> None:
+    """Connects to the default database with the limited role, so that the workers' own connections are spared."""
+    limited = connection.copy()
+    limited.settings_dict["USER"] = LIMITED
     try:
-        connections[LIMITED].cursor().execute("SELECT pg_sleep(0.1)")
-    except Error as error:
-        if failed_to_connect(error):  # other faults break open connections, which rightly costs an attempt
+        limited.cursor().execute("SELECT pg_sleep(0.1)")
+    except Error:
+        if limited.connection is None:  # other faults break open connections, which rightly costs an attempt
             raise
+    finally:
+        limited.close()
 
 
 def _note(what: str, context: Any, kind: str) -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import traceback
-
 from django.db import Error, InterfaceError, OperationalError
 
 # SQLSTATE classes of temporary errors: connection, resources, operator intervention, system.
@@ -77,15 +75,6 @@ def connection_is_lost(error: BaseException) -> bool:
         return False
     code = sqlstate(error)
     return code is None or code.startswith(LOST_CLASSES)
-
-
-def failed_to_connect(error: BaseException) -> bool:
-    """Returns whether Django could not open a connection: the server is down, out of reach, full, or refuses us.
-
-    Such errors have no SQLSTATE, so only the place where they were raised tells them from a lost connection.
-    """
-    functions = (frame.f_code.co_name for frame, _ in traceback.walk_tb(error.__traceback__))
-    return isinstance(error, OperationalError) and "get_new_connection" in functions
 
 
 def is_out_of_connections(error: BaseException) -> bool:

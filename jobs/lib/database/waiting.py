@@ -1,8 +1,10 @@
-"""Lets a project's code wait inside the call that connects, when a database refuses the connection.
+"""Lets a project's code wait inside the call that connects, when the default database refuses the connection.
 
-A task may have sent an email before its first query, so it must not start again. Nor can we connect before it starts:
-nobody knows which databases it will use, if any. Django has no hook for a failed connection, so the queue's processes
-wrap `BaseDatabaseWrapper.connect`, which all backends share. pyproject.toml bounds Django's version.
+A task may have sent an email before its first query, so it must not start again. Any other database raises its error at
+once: the queue works without it, and a task that waited would keep its slot and its locks.
+
+Django has no hook for a failed connection, so the queue's processes wrap `BaseDatabaseWrapper.connect`, which all
+backends share. pyproject.toml bounds Django's version.
 """
 
 from __future__ import annotations
@@ -17,7 +19,7 @@ from contextvars import ContextVar
 from typing import Any, NamedTuple
 
 import structlog
-from django.db import connections
+from django.db import DEFAULT_DB_ALIAS, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from jobs.conf import settings
@@ -29,7 +31,6 @@ _current_wait: ContextVar[ConnectionWait | None] = ContextVar("connection_wait",
 
 
 class RefusedConnection(NamedTuple):
-    alias: str
     reason: str
     is_shortage: bool  # the database runs, but has no free connection
     is_first: bool  # of this call of the project's code
@@ -67,7 +68,6 @@ class ConnectionWait:
                 return False
             until = max(time.monotonic() + pause, self._counted_until)
             refusal = RefusedConnection(
-                database.alias,
                 describe_error(error),
                 is_shortage=is_out_of_connections(error),
                 is_first=not self.seconds,
@@ -77,7 +77,7 @@ class ConnectionWait:
             self.seconds += refusal.seconds
             self._on_refusal(refusal)
         if refusal.is_first:
-            log.warning("connection.waiting", database=refusal.alias, reason=refusal.reason)
+            log.warning("connection.waiting", reason=refusal.reason)
         time.sleep(pause)
         return True
 
@@ -85,8 +85,8 @@ class ConnectionWait:
 def _patience(database: BaseDatabaseWrapper, error: Exception) -> float:
     """Returns the seconds after which a call stops waiting.
 
-    Tasks that hold one connection of a full server and need another may be waiting for each other. They give up
-    sooner, and at different times, so that the first one makes room for the others.
+    Tasks that are connected to another database of the same server may have filled it, and be waiting for each other.
+    They give up sooner, and at different times, so that the first one makes room for the others.
     """
     held = [_server_of(other) for other in connections.all(initialized_only=True) if other.connection is not None]
     if is_out_of_connections(error) and _server_of(database) in held:
@@ -99,6 +99,11 @@ def _server_of(database: BaseDatabaseWrapper) -> tuple[str, str]:
     return given["HOST"] or options.get("host", ""), str(given["PORT"] or options.get("port", ""))
 
 
+def current_wait() -> ConnectionWait | None:
+    """Returns the waiting of the call that is running, or None if a refused connection raises its error at once."""
+    return _current_wait.get()
+
+
 def running_time() -> float:
     """Returns the time of a monotonic clock that leaves out this call's waits for a connection."""
     wait = _current_wait.get()
@@ -107,17 +112,12 @@ def running_time() -> float:
 
 @contextmanager
 def no_connection_wait() -> Iterator[None]:
-    """Lets a refused connection raise its error at once, for code that can do without that database."""
+    """Lets a refused connection raise its error at once, for code that can do without the database."""
     token = _current_wait.set(None)
     try:
         yield
     finally:
         _current_wait.reset(token)
-
-
-def refusal_note(alias: str) -> str:
-    """Returns the line that names the database in the traceback of a refused connection. Results store it."""
-    return f"Could not connect to DATABASES[{alias!r}]."
 
 
 @contextmanager
@@ -132,11 +132,9 @@ def retrying_refused_connections() -> Iterator[None]:
                 with no_connection_wait():  # `serve` calls other commands, so `connect` may be wrapped already
                     return connect(database)
             except database.Database.OperationalError as error:
-                if database.connection is not None or database.vendor == "sqlite":  # no server has refused it
-                    raise
-                wait = _current_wait.get()
-                if not (wait and wait.pause(database, error, tried_at=tried_at)):
-                    error.__notes__ = [refusal_note(database.alias)]
+                is_refused = database.connection is None  # otherwise it broke while Django was setting it up
+                wait = _current_wait.get() if database.alias == DEFAULT_DB_ALIAS else None
+                if not (is_refused and wait and wait.pause(database, error, tried_at=tried_at)):
                     raise
 
     BaseDatabaseWrapper.connect = connect_or_wait  # type: ignore[method-assign,assignment]

@@ -10,8 +10,6 @@ import math
 import time
 from typing import Any, cast
 
-from django.db import DEFAULT_DB_ALIAS
-
 from jobs.conf import settings
 from jobs.lib.database import close_connection, outage
 from jobs.lib.database.waiting import RefusedConnection
@@ -94,7 +92,7 @@ class ExternalConsumer:
         worker_counters.count_refused_connection(self.subscription, refusal.reason)
         if refusal.is_shortage and refusal.is_first:
             self._shortage.note_refusal(time.monotonic(), running=self.executor.count)
-        if refusal.is_shortage and refusal.alias == DEFAULT_DB_ALIAS:
+        if refusal.is_shortage:
             outage.out_of_connections_at = time.monotonic()
 
     def run_once(self) -> float:

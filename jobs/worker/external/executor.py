@@ -18,7 +18,7 @@ from django.db import transaction
 from jobs.conf import settings
 from jobs.errors import LeaseLostError, PermanentError, StoppedError, TransientError
 from jobs.lib import tracing
-from jobs.lib.database import database_is_unavailable, sqlstate
+from jobs.lib.database import connection_is_lost, database_is_unavailable, sqlstate
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
@@ -36,7 +36,7 @@ from jobs.worker.handler_calls import (
     is_disconnected,
     raise_if_disconnected,
 )
-from jobs.worker.retries import Retry, excuse_refused_connection, reason_of
+from jobs.worker.retries import Retry, reason_of
 from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
@@ -248,8 +248,6 @@ class ExternalExecutor:
     def _settle_failed(self, effect: Effect) -> None:
         claim, message, error = effect.claim, effect.message, effect.error
         assert error is not None
-        if effect.future is None:
-            error = excuse_refused_connection(error)
         try:
             if self._runner.was_interrupted(effect):
                 failures.requeue_unfinished(claim, self.route, message, error)
@@ -403,9 +401,9 @@ def _is_to_blame(group: list[Effect], *, disconnected: bool) -> bool:
 def _is_busy(error: BaseException) -> bool:
     """Returns whether an error is the database's and says nothing about `record`.
 
-    A statement that is too slow is the fault of `record`.
+    A statement that is too slow is the fault of `record`, and so is a connection of its own that is refused or lost.
     """
-    return database_is_unavailable(error) and sqlstate(error) != QUERY_CANCELED
+    return database_is_unavailable(error) and not connection_is_lost(error) and sqlstate(error) != QUERY_CANCELED
 
 
 def _did_not_happen(error: BaseException) -> bool:

@@ -17,7 +17,7 @@ from django.db import connection, transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib import tracing
-from jobs.messages import Message, is_task
+from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
 from jobs.queue import batches, ledger, markers
 from jobs.queue.batches import Batch
@@ -26,7 +26,6 @@ from jobs.queue.scans import NOTHING_SCANNED, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
 from jobs.worker.failures import WorkerCrashError, dead_letter_poison, postpone_unknown_types, settle_failure
 from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
-from jobs.worker.retries import excuse_refused_connection
 from jobs.worker.transactional.batch_sizes import BatchSize, SlowBatchError, TimedBatch
 from jobs.worker.transactional.poison import find_poison
 from jobs.worker.watchdog import Activity
@@ -176,8 +175,7 @@ class BatchExecutor:
             self._settle(batch, lambda: postpone_unknown_types(batch, self.route, messages))
             return [len(messages)]
         elif len(messages) == 1:
-            failure = error if is_task(messages[0].type) else excuse_refused_connection(error)
-            self._settle(batch, lambda: settle_failure(batch, self.route, messages[0], failure))
+            self._settle(batch, lambda: settle_failure(batch, self.route, messages[0], error))
         elif isinstance(error, SlowBatchError):
             log.warning("batch.too_slow", subscription=name, size=len(messages))
             self.size.limit = 1

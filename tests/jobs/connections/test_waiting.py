@@ -1,6 +1,7 @@
 """What a refused connection costs each kind of code, and when the waiting ends."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import closing
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any
@@ -8,11 +9,10 @@ from typing import Any
 import pytest
 from django.db import OperationalError, connection
 
-from jobs.errors import NoConnectionError, PermanentError
 from jobs.lib import database
 from jobs.lib.database import outage
 from jobs.lib.database.waiting import ConnectionWait, RefusedConnection, retrying_refused_connections
-from jobs.models import Delivery
+from jobs.models import DeadLetter, Delivery
 from jobs.scheduler import cron, store
 from jobs.scheduler.job import Run
 from jobs.scheduler.runner import RunResult, execute_run
@@ -21,8 +21,7 @@ from jobs.worker.consumers import Host, Mode
 from jobs.worker.external import connection_shortage
 from jobs.worker.process.groups import groups
 from jobs.worker.process.worker import drain
-from jobs.worker.retries import excuse_refused_connection
-from tests.jobs.conftest import Publish
+from tests.jobs.conftest import Publish, make_visible
 from tests.jobs.connections.conftest import allow
 from tests.jobs.scheduler.conftest import schedule
 from tests.jobs.tasks.examples import query_as
@@ -50,6 +49,19 @@ def refusing_once(role: str, monkeypatch: pytest.MonkeyPatch) -> str:
 
     monkeypatch.setattr(ConnectionWait, "pause", allow_and_pause)
     return role
+
+
+@pytest.fixture
+def query_second(role: str, settings: Any) -> Callable[..., None]:
+    """Queries a second database, which refuses the connection."""
+    settings.OUTAGE_LONGEST_WAIT = timedelta(seconds=0.1)  # so that code that wrongly waits fails its test soon
+
+    def query(*_: object) -> None:
+        with closing(connection.copy("second")) as second:
+            second.settings_dict["USER"] = role
+            second.cursor().execute("SELECT 1")
+
+    return query
 
 
 def test_a_side_effect_waits_inside_its_call_and_fewer_run_at_once_afterwards(
@@ -89,18 +101,45 @@ def test_a_side_effect_that_gives_up_waiting_uses_an_attempt(role: str, declare:
     assert Delivery.objects.get().receive_count == 1
 
 
+def test_a_second_database_is_not_waited_for(query_second: Callable[..., None]) -> None:
+    refusals = []
+    with pytest.raises(OperationalError, match="too many connections"):
+        ConnectionWait(refusals.append).call(query_second)
+    assert refusals == []
+
+
 @pytest.mark.parametrize(
-    ("name", "part", "type_"), [("outside", "prepare", "do_outside"), ("strict", "handler", "thing.happened")]
+    ("name", "part", "type_"),
+    [
+        ("outside", "prepare", "do_outside"),
+        ("outside", "perform", "do_outside"),
+        ("strict", "handler", "thing.happened"),
+    ],
 )
-def test_a_refused_handler_without_side_effects_uses_no_attempt(
-    role: str, declare: Any, send: Publish, name: str, part: str, type_: str
+def test_a_handler_that_a_second_database_refuses_uses_an_attempt_for_each_call(
+    query_second: Callable[..., None], declare: Any, send: Publish, name: str, part: str, type_: str
 ) -> None:
     calls = []
-    declare(name, **{part: lambda messages: calls.append(messages) or query_as.call(role)})
+    declare(name, **{part: lambda argument: calls.append(argument) or query_second()})
     send("a", type_=type_)
-    drain([name])
-    assert calls
-    assert Delivery.objects.get(subscription__name=name).receive_count == 0
+    for _ in range(5):
+        make_visible()
+        drain([name])
+    letter = DeadLetter.objects.get()
+    assert (letter.cause, letter.error_class) == ("exhausted", "OperationalError")
+    assert letter.receive_count == len(calls) == 5
+
+
+def test_a_record_that_a_second_database_refuses_uses_up_its_tries_and_repeats_no_side_effect(
+    query_second: Callable[..., None], declare: Any, send: Publish, settings: Any
+) -> None:
+    settings.OUTAGE_RETRY_PERIOD = timedelta(seconds=2)  # ends the test if the tries do not count
+    performed, recorded = [], []
+    declare("outside", perform=performed.append, record=lambda pairs: recorded.append(pairs) or query_second())
+    send("a", type_="do_outside")
+    drain(["outside"])
+    assert DeadLetter.objects.get().reason.startswith("The effect was performed")
+    assert (len(performed), len(recorded)) == (1, 5)
 
 
 def test_a_scheduled_job_waits_inside_its_call(refusing_once: str, schedule: Any) -> None:
@@ -124,15 +163,3 @@ def test_the_wait_ends_after_a_day_or_sooner_if_tasks_may_wait_for_each_other(
     with pytest.raises(OperationalError, match="too many connections"):
         wait.call(query_as.call, role)
     assert wait.seconds
-
-
-def test_only_a_failure_to_connect_is_excused(role: str) -> None:
-    with pytest.raises(OperationalError) as refused:
-        query_as.call(role)
-    with pytest.raises(OperationalError) as timed_out, database.time_limited(timedelta(milliseconds=50)):
-        database.execute("SELECT pg_sleep(60)")
-    wrapped, permanent = RuntimeError("no report"), PermanentError()
-    wrapped.__cause__ = permanent.__cause__ = refused.value
-    errors = [refused.value, wrapped, permanent, timed_out.value, ConnectionRefusedError()]
-    excused = [error for error in errors if isinstance(excuse_refused_connection(error), NoConnectionError)]
-    assert excused == [refused.value, wrapped]

@@ -10,6 +10,7 @@ from django.db import OperationalError, connection, transaction
 
 from jobs.lib import database
 from jobs.lib.connection_timeouts import CONNECTION_TIMEOUTS
+from jobs.models import Subscription
 from jobs.tasks import enqueue_many
 from tests.chaos.network import Network
 from tests.jobs.connections import tasks
@@ -44,10 +45,10 @@ def wait_for_refusals(count: int) -> None:
     wait_until(lambda: database.fetch_value(REFUSALS) >= count, what=f"{count} refused connections")
 
 
-def test_tasks_wait_for_a_second_database_beyond_their_time_limit_and_start_once(
+def test_tasks_wait_for_the_default_database_beyond_their_time_limit_and_start_once(
     start_worker: Start, role: str, file: str
 ) -> None:
-    results = [tasks.send_then_query.enqueue(file), tasks.send_then_await.enqueue(file)]
+    results = [tasks.send_then_query.enqueue(file, role), tasks.send_then_await.enqueue(file, role)]
     start_worker()
     wait_for_refusals(2 * 9)  # eight pauses are longer than the time limit
     allow(role)
@@ -55,17 +56,28 @@ def test_tasks_wait_for_a_second_database_beyond_their_time_limit_and_start_once
     assert sorted(notes(file)) == ["async", "ordinary"]
 
 
-def test_refused_atomic_tasks_use_one_attempt_and_then_wait_before_their_first_line(
-    start_worker: Start, role: str, file: str
+def test_a_second_database_that_refuses_keeps_no_slot_and_no_lock(start_worker: Start, file: str) -> None:
+    row = Subscription.objects.exclude(name__contains="tasks").first()
+    copying, falling_back = tasks.copy_row.enqueue(row.pk), tasks.fall_back.enqueue()
+    reports = enqueue_many(tasks.report, [([file], {})] * 6)  # that makes eight, one for each child
+    plain = child_tasks.identify.enqueue()
+    start_worker()
+    assert outcome(plain) == AT_FIRST_ATTEMPT
+    assert (outcome(falling_back), falling_back.return_value) == (AT_FIRST_ATTEMPT, "default")
+    assert outcome(copying) == ("FAILED", 1, [OperationalError])
+    with transaction.atomic():
+        assert Subscription.objects.select_for_update(no_key=True, nowait=True).get(pk=row.pk) == row
+    assert [outcome(result) for result in reports] == [("FAILED", 2, [OperationalError] * 2)] * 6
+    assert len(notes(file)) == 6 * 2
+
+
+def test_an_atomic_task_uses_an_attempt_each_time_that_a_second_database_refuses(
+    start_worker: Start, file: str
 ) -> None:
-    results = enqueue_many(tasks.send_then_query_atomic, [([file], {})] * 17)  # some share one of 16 partitions
+    result = tasks.report_atomic.enqueue(file)
     start_worker("default", "atomic-tasks-default")
-    wait_until(lambda: all(result.refresh() or result.errors for result in results), what="each was refused")
-    wait_for_refusals(2 * 17)
-    assert len(notes(file)) == 17
-    allow(role)
-    assert [outcome(result) for result in results] == [("SUCCESSFUL", 2, [OperationalError])] * 17
-    assert len(notes(file)) == 2 * 17
+    assert outcome(result) == ("FAILED", 2, [OperationalError] * 2)
+    assert len(notes(file)) == 2
 
 
 @pytest.mark.promise
