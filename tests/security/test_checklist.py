@@ -1,4 +1,4 @@
-"""README.md here and docs/internals/guarantees.md name tests that exist, and every item of the ASVS has its answer."""
+"""README.md here and the manual name tests that exist, and every item of the ASVS has its answer."""
 
 import ast
 import json
@@ -35,7 +35,8 @@ SECTIONS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("page", "more_than"), [("tests/security/README.md", 80), ("docs/internals/guarantees.md", 25)]
+    ("page", "more_than"),
+    [("tests/security/README.md", 80), ("docs/internals/guarantees.md", 25), ("docs/internals/mechanisms.md", 15)],
 )
 def test_every_test_that_a_page_names_is_there(page: str, more_than: int) -> None:
     named = set(re.findall(r"`(tests/[\w/]+\.py)(?:::(\w+))?`", (ROOT / page).read_text()))
