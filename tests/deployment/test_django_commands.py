@@ -184,3 +184,12 @@ def test_sendtestemail_says_where_the_email_is_or_why_it_failed(transactional_db
     assert UnsentEmail.objects.get().to == "vera@winecellar.example"
     with pytest.raises(AssertionError, match=r"^CommandError: The test email could not be sent: .*refused.* Check"):
         loaded.run(*command, DATABASE_URL=database, EMAIL_URL=f"smtp://127.0.0.1:{CLOSED_PORT}")
+
+
+def test_dbshell_goes_to_the_host_in_the_query_of_the_url(monkeypatch):
+    for name, value in {"HOST": "", "PORT": "", "OPTIONS": {"host": "/our/socket", "port": 5433}}.items():
+        monkeypatch.setitem(connection.settings_dict, name, value)
+    commands = []
+    monkeypatch.setattr(subprocess, "run", lambda command, **_: commands.append(" ".join(command)))
+    call_command("dbshell")
+    assert "-h /our/socket -p 5433" in commands[0]

@@ -390,6 +390,7 @@ NO_SECRETS = [
         "jobs_breaker.probe_token",
         "jobs_delivery.key",
         "jobs_delivery.lease_token",
+        "jobs_delivery.waits_for_key",
         "jobs_lock.token",
         "jobs_run.token",
     ),

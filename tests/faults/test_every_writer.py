@@ -58,6 +58,7 @@ EXEMPT = {
     "command list_signing_secrets": "only reads",
     "command connect_telegram": "writes nothing here, and tells Telegram the same each time",
     "command serve": "runs other commands",
+    "command dbshell": "Django's; only starts psql",
     "command runserver": "writes what its pages write",
     "command sendtestemail": "Django's; stores at most its email, for the mailbox page",
     "command backup": "only reads",
