@@ -8,18 +8,14 @@ import secrets
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from datetime import date, datetime, timedelta
-from datetime import time as time_of_day
+from datetime import datetime, timedelta
 from decimal import Decimal
-from enum import Enum
 from functools import cached_property
 from types import MappingProxyType
 from typing import Any, NamedTuple
-from uuid import UUID
-
-import simplejson
 
 from jobs.errors import PermanentError
+from jobs.exact_json import dumps as dumps  # noqa: PLC0414 (callers import it from here)
 
 # Crockford's base 32 sorts like the bytes, and no letter looks like a digit.
 _ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz"
@@ -134,33 +130,6 @@ class Message(_Fields):
     def own_time_limit(self) -> timedelta | None:
         seconds = self.attributes.get(OWN_TIME_LIMIT)
         return None if seconds is None else timedelta(seconds=float(seconds))
-
-
-def _as_json(value: Any) -> Any:
-    """Returns what is written for a value that JSON lacks."""
-    if isinstance(value, date | time_of_day):  # or a datetime
-        return value.isoformat()
-    if isinstance(value, timedelta):
-        return Decimal(value // timedelta(microseconds=1)) / 1_000_000  # seconds
-    if isinstance(value, Enum):
-        return value.value
-    if isinstance(value, Mapping):
-        return dict(value)
-    # Django's lazy texts are known by name, since this module runs without Django.
-    if isinstance(value, UUID) or any(base.__name__ == "Promise" for base in type(value).__mro__):
-        return str(value)
-    raise TypeError(f"{type(value).__name__} cannot be written as JSON")
-
-
-_encoder = simplejson.JSONEncoder(use_decimal=True, ensure_ascii=False, separators=(",", ":"), default=_as_json)
-
-
-def dumps(value: Any) -> str:
-    """Returns JSON in which Decimals are numbers with all their digits, and times are texts in ISO 8601.
-
-    Decimal("189.00") is 189.00, and a NamedTuple is an object. So rows can be passed to SQL as they are.
-    """
-    return str(_encoder.encode(value))
 
 
 # Postgres cannot store NUL or half a surrogate pair.

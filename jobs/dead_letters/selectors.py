@@ -11,7 +11,6 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-import simplejson
 from django.apps import apps
 from django.contrib.auth import get_user_model
 from django.core.exceptions import ValidationError
@@ -23,6 +22,7 @@ from jobs.conf import settings
 from jobs.dead_letters import expiry, store
 from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.schema_diff import FieldDifference, compare_with_schema, format_value
+from jobs.exact_json import dumps_readable
 from jobs.hooks import RawSource, load_dead_letter_hooks
 from jobs.lib.masking import mask_positional
 from jobs.lib.plurals import count_of
@@ -60,7 +60,7 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
     """Loads a dead letter's details without changing anything."""
     hooks = load_dead_letter_hooks()
     message = store.load_message(dead_letter.pk)  # with all digits of its numbers, which JSONField reads as floats
-    body = hooks.mask(_format_json(mask_positional(message.body) if dead_letter.task else message.body))
+    body = hooks.mask(dumps_readable(mask_positional(message.body) if dead_letter.task else message.body))
     schema = hooks.schema(dead_letter.message_type)
     near = (
         siblings(dead_letter.origin, dead_letter.dead_lettered_at, settings.DEAD_LETTER_WINDOW)
@@ -70,7 +70,7 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
     count_all, count_open, count_here = store.count_siblings(near, dead_letter.subscription_name) if near else (0, 0, 0)
     return DeadLetterReport(
         body=body,
-        attributes=hooks.mask(_format_json(dead_letter.attributes)),
+        attributes=hooks.mask(dumps_readable(dead_letter.attributes)),
         fields=_mask_fields(compare_with_schema(schema, message.body), body),
         has_schema=schema is not None,
         raw=hooks.raw(dead_letter.attributes),
@@ -84,10 +84,6 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
         is_old=dead_letter.published_at < expiry.ledger_start(now),
         removed_at=expiry.removal_time(dead_letter.dead_lettered_at),
     )
-
-
-def _format_json(value: Any) -> str:
-    return str(simplejson.dumps(value, use_decimal=True, ensure_ascii=False, indent=2))
 
 
 def _mask_fields(fields: Iterable[FieldDifference], masked_body: str) -> list[FieldDifference]:

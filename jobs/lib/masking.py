@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
-from typing import Any
+from decimal import Decimal
+from typing import Any, NoReturn
 
-import simplejson
 from django.views.debug import SafeExceptionReporterFilter, get_default_exception_reporter_filter
+
+from jobs.exact_json import dumps_readable
 
 MASK = "••••"
 # `name=`, `"name": ` or `'name': `, as in a call, a URL or a printed dictionary.
@@ -25,13 +28,17 @@ def is_secret_name(name: str) -> bool:
 def mask_named_secrets(text: str) -> str:
     """Masks the values of secret names and the passwords in URLs. JSON stays JSON."""
     try:
-        document = simplejson.loads(text, use_decimal=True)
-    except ValueError:
+        document = json.loads(text.removeprefix("\ufeff"), parse_float=Decimal, parse_constant=_refuse_constant)
+    except (ValueError, ArithmeticError):  # the second for an exponent that no Decimal can have
         return mask_plain_text(text)
     masked = _mask_json(document)
     if masked == document:
         return text
-    return str(simplejson.dumps(masked, ensure_ascii=False, indent=2 if "\n" in text else None))
+    return dumps_readable(masked, multiline="\n" in text)
+
+
+def _refuse_constant(name: str) -> NoReturn:
+    raise ValueError(f"{name} is not JSON")
 
 
 def _mask_json(value: Any) -> Any:

@@ -2,14 +2,15 @@ from argparse import ArgumentParser
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from datetime import UTC, datetime
+from decimal import Decimal
 from typing import Any
 
-import simplejson
 from django.core.management.base import CommandError
 
 from jobs.event_history import selectors
 from jobs.event_history.selectors import EventHistory
 from jobs.event_history.timeline import SubscriptionTimeline
+from jobs.exact_json import dumps, dumps_readable
 from jobs.hooks import load_event_history_hooks
 from jobs.processes.command import QueueCommand
 
@@ -44,18 +45,16 @@ class Command(QueueCommand):
             lines = (f"{event.event_id}  {_format_time(event.at)}  {event.why}" for event in found)
         else:
             raise CommandError(f"No event found for {text}. Check the ID.")
-        self.stdout.write(_format_json(facts) if json else "\n".join(lines))
+        self.stdout.write(dumps_readable(facts, write_value=_write_value) if json else "\n".join(lines))
 
 
 def _with_released_names(fields: list[tuple[str, Any]]) -> dict[str, Any]:
     return {JSON_NAMES.get(name, name): value for name, value in fields}
 
 
-def _format_json(value: Any) -> str:
-    def default(value: Any) -> str:
-        return value.isoformat() if isinstance(value, datetime) else str(value)
-
-    return str(simplejson.dumps(value, use_decimal=True, ensure_ascii=False, indent=2, default=default))
+def _write_value(value: Any) -> str:
+    """Returns the JSON of one value. Of those that JSON lacks, all but datetimes are written as Python prints them."""
+    return dumps(value if isinstance(value, str | int | float | Decimal | datetime | None) else str(value))
 
 
 def _format_history(history: EventHistory) -> Iterator[str]:
