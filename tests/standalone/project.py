@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from importlib import metadata
@@ -15,6 +15,7 @@ import psycopg
 from packaging.requirements import Requirement
 
 from tests import databases
+from tests.pins import UV
 from tests.processes.conftest import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -36,6 +37,14 @@ def install(wheel: Path, folder: Path, extras: Iterable[str] = ()) -> None:
     shutil.unpack_archive(wheel, folder, "zip")
     (distribution,) = metadata.distributions(path=[str(folder)])
     _link_requirements(distribution, extras, folder)
+
+
+def install_oldest(wheel: Path, folder: Path, extras: Iterable[str] = ()) -> None:
+    """Unpacks the wheel, and downloads the oldest versions of what it requires that have wheels for this Python."""
+    command = [UV, "pip", "install", "-q", "--python", sys.executable, "--target", folder, "--only-binary=:all:"]
+    wanted = ["-r", ROOT / "jobs/pyproject.toml", *(f"--extra={extra}" for extra in extras)]
+    subprocess.run([*command, "--resolution=lowest-direct", *wanted], check=True)
+    shutil.unpack_archive(wheel, folder, "zip")
 
 
 def _link_requirements(distribution: metadata.Distribution, extras: Iterable[str], folder: Path) -> None:
@@ -109,9 +118,11 @@ class Project:
 
 
 @contextmanager
-def new_project(folder: Path, *, database: str, extras: Iterable[str] = ()) -> Iterator[Project]:
+def new_project(
+    folder: Path, *, database: str, extras: Iterable[str] = (), installer: Callable = install
+) -> Iterator[Project]:
     """Makes the project, with Django's settings unchanged, and an empty database of this name."""
-    install(build_wheel(folder / "dist"), folder / "libraries", extras)
+    installer(build_wheel(folder / "dist"), folder / "libraries", extras)
     server = psycopg.conninfo.conninfo_to_dict(databases.url("postgres"))
     environment = {f"PG{key.upper()}": str(server[key]) for key in server.keys() & {"host", "port", "user", "password"}}
     project = Project(folder / "shop", {**environment, "PYTHONPATH": str(folder / "libraries")})

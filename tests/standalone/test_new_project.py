@@ -2,11 +2,12 @@
 
 import re
 import shutil
+import tomllib
 from pathlib import Path
 
 import pytest
 
-from tests.standalone.project import new_project
+from tests.standalone.project import ROOT, install_oldest, new_project
 
 pytestmark = pytest.mark.slow
 
@@ -77,21 +78,43 @@ class Committing(TransactionTestCase):
 
     test_two = test_one
 """
+TASKS = """
+from django_tasks import task
+
+@task
+async def greet(name):
+    print(f"Hello, {name}!")
+"""
+USE_THE_EXTRAS = """
+from decimal import Decimal
+from jobs.dead_letters.schema_diff import _find_errors
+from jobs.email import backends, transport
+from jobs.lib.tracing.sdk import make_provider
+from jobs.processes.reloader import _watch_project
+backends.ResendBackend(api_key="unused").create_session()
+make_provider("otlp").shutdown()
+next(_watch_project())
+print(_find_errors({"required": ["id"], "properties": {"price": {"type": "number"}}}, {"price": Decimal("1.50")}))
+"""
+
+
+def write_shop(project):
+    project.write("shop/settings.py", SETTINGS)
+    project.write("shop/bare.py", BARE_SETTINGS)
+    project.write("shop/bare_urls.py", BARE_URLS)
+    project.write("shop/routes.py", ROUTES)
+    project.write("people/models.py", PEOPLE)
+    shutil.copy(Path(__file__).with_name("scenario.py"), project.folder)
 
 
 @pytest.fixture(scope="module")
 def project(tmp_path_factory):
     with new_project(tmp_path_factory.mktemp("standalone"), database="standalone") as made:
-        made.write("shop/settings.py", SETTINGS)
-        made.write("shop/bare.py", BARE_SETTINGS)
-        made.write("shop/bare_urls.py", BARE_URLS)
-        made.write("shop/routes.py", ROUTES)
-        made.write("people/models.py", PEOPLE)
-        shutil.copy(Path(__file__).with_name("scenario.py"), made.folder)
+        write_shop(made)
         yield made
 
 
-def test_redrive_alarms_retention_and_metrics_work_with_and_without_the_admin(project):
+def run_scenario(project):
     project.manage("makemigrations", "people")
     output = project.python("scenario.py", DJANGO_SETTINGS_MODULE="shop.settings")
     assert "delivery.dead_lettered subscription=receipts" in output, "Django's default logging shows warnings"
@@ -99,6 +122,28 @@ def test_redrive_alarms_retention_and_metrics_work_with_and_without_the_admin(pr
     assert "This command does not run on Windows. Use WSL" in output
     project.manage("flush", "--no-input")
     project.python("scenario.py", DJANGO_SETTINGS_MODULE="shop.bare")
+
+
+def test_redrive_alarms_retention_and_metrics_work_with_and_without_the_admin(project):
+    run_scenario(project)
+
+
+@pytest.mark.own_django
+@pytest.mark.soak
+def test_the_oldest_versions_of_all_libraries_work(tmp_path):
+    extras = tomllib.loads((ROOT / "jobs/pyproject.toml").read_text())["project"]["optional-dependencies"]
+    with new_project(tmp_path, database="oldest", extras=extras, installer=install_oldest) as project:
+        assert project.manage("--version") == "5.2\n"
+        write_shop(project)
+        project.write("shop/settings.py", 'DATABASES["default"]["NAME"] = "oldest"\n')
+        run_scenario(project)
+        assert "{'id': 'missing'}\n" in project.manage("shell", "-c", USE_THE_EXTRAS)
+
+        project.write("shop/settings.py", 'TASKS = {"default": {"BACKEND": "jobs.tasks.backend.QueueBackend"}}\n')
+        project.write("shop/tasks.py", TASKS)
+        project.manage("migrate")
+        project.manage("shell", "-c", "from shop.tasks import greet; greet.enqueue('Alice')")
+        assert "Hello, Alice!\n" in project.manage("run_worker", "--until-empty")
 
 
 def test_tests_that_commit_leave_no_message_and_no_connection(project):
