@@ -132,6 +132,7 @@ _WRITERS: dict[type, Callable[[Any], str]] = {
     datetime: _write_time,
     time: _write_time,
     timedelta: _write_seconds,
+    bytes: lambda value: _write_text(value.decode()),
     UUID: lambda value: f'"{value}"',
     Enum: lambda member: dumps(member.value),
     Mapping: _write_object,

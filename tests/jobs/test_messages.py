@@ -65,9 +65,10 @@ def test_times_are_written_in_iso_8601_and_what_json_does_not_know_is_refused() 
         ({Decimal("1.50"): 0, 2.5: 0, IntEnum("Size", "ONE").ONE: 0}, '{"1.50":0,"2.5":0,"1":0}'),
         ([IntEnum("Size", "ONE").ONE, StrEnum("Size", "ONE").ONE], '[1,"one"]'),
         ([Enum("Fee", {"LOW": "1.50"}, type=Decimal).LOW, Enum("Fee", {"LOW": 1.5}, type=float).LOW], "[1.50,1.5]"),
+        ("é".encode(), '"é"'),
         ("é\x00\ud800", '"é\\u0000\ud800"'),
     ],
-    ids=["exponents", "digits", "huge", "named tuples", "mappings", "keys", "enums", "number enums", "characters"],
+    ids=["exponents", "digits", "huge", "tuples", "mappings", "keys", "enums", "number enums", "bytes", "characters"],
 )
 def test_a_value_is_written_exactly(value, text) -> None:
     assert dumps(value) == text
@@ -80,7 +81,7 @@ def test_what_python_can_write_is_written_as_python_does(document) -> None:
     assert dumps_readable(document, multiline=False) == json.dumps(document, ensure_ascii=False)
 
 
-@pytest.mark.parametrize("value", [b"text", frozenset(), range(2), NewMessage("t", "k", {}), {UUID(int=7): 1}])
+@pytest.mark.parametrize("value", [frozenset(), range(2), NewMessage("t", "k", {}), {UUID(int=7): 1}])
 def test_other_objects_and_keys_are_refused(value) -> None:
     with pytest.raises(TypeError):
         dumps({"value": value})
