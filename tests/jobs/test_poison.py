@@ -110,15 +110,20 @@ def test_a_check_that_fails_itself_condemns_no_message(send, faulty):
     assert [each.event_id for each in DeadLetter.objects.all()] == poison
 
 
-def test_the_batch_is_still_marked_during_the_check_so_that_a_crash_in_it_counts(send):
+def test_a_crash_in_the_check_would_count_but_no_other_worker_finds_the_marker_afterwards(send):
     send("a", "a", poison=True)
-    seen_by_the_next_worker = []
+    send("a")
+    marked = []
 
-    def look_at_the_marker(message):
-        seen_by_the_next_worker.append(rows(f"SELECT count(*) FROM ({markers.IN_FLIGHT}) open_batches")[0][0])
+    def look_at_the_marker(*_):
+        marked.append(bool(rows(markers.IN_FLIGHT)))
 
-    handle(Handler(), check=look_at_the_marker)
-    assert seen_by_the_next_worker == [1, 1]
+    def check_and_look(message):
+        look_at_the_marker()
+        check(message)
+
+    handle(Handler(), check=check_and_look, after_failure=look_at_the_marker)
+    assert marked == [True, True, True, False, False]
 
 
 def test_a_slow_check_stops_before_the_time_limit(send, settings):

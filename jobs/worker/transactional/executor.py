@@ -142,28 +142,25 @@ class BatchExecutor:
 
     def _recover(self, batch: Batch, error: BaseException) -> list[int]:
         """Deals with a batch that was rolled back. Returns the sizes of the batches to try next, in reverse order."""
-        try:
-            poison = self._dead_letter_poison(batch, error)  # while the marker is set, since the check may crash
-        finally:
-            markers.clear(batch.partition)
-        if not poison:
-            return self._fail(batch, error)
-        healthy = len(batch.messages) - poison
-        return [healthy] if healthy else []
-
-    def _dead_letter_poison(self, batch: Batch, error: BaseException) -> int:
-        """Dead-letters the messages of a failed batch that the route's check refuses. Returns their number."""
         is_handlers_error = not isinstance(error, LeaseLostError | UnknownTypeError | SlowBatchError)
         if self.route.check is None or len(batch.messages) == 1 or not is_handlers_error:
-            return 0
+            markers.clear(batch.partition)
+        elif poison := self._dead_letter_poison(batch, self.route.check):
+            healthy = len(batch.messages) - poison
+            return [healthy] if healthy else []
+        return self._fail(batch, error)
+
+    def _dead_letter_poison(self, batch: Batch, check: Callable[[Message], object]) -> int:
+        """Dead-letters the messages that the check refuses, and returns their number. Clears the batch's marker."""
         fresh = [message for message in batch.messages if batch.fresh is None or message.event_id in batch.fresh]
         with suppress(LeaseLostError), transaction.atomic():
-            if batches.lock(batch.partition):
-                with self.activity.in_handler(batch.messages[0].event_id):
-                    poison = find_poison(self.route.check, fresh)
-                if poison:
-                    dead_letter_poison(batch, self.route, poison)
-                return len(poison)
+            with self.activity.in_handler(batch.messages[0].event_id):
+                poison = find_poison(check, fresh) if batches.lock(batch.partition) else {}
+            # After the check, which may crash, and before the commit, after which another worker would see a crash.
+            markers.clear(batch.partition)
+            if poison:
+                dead_letter_poison(batch, self.route, poison)
+            return len(poison)
         return 0
 
     def _fail(self, batch: Batch, error: BaseException) -> list[int]:
