@@ -203,7 +203,8 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
         subprocess.run([find_pg_dump(version), "-Fc", "--no-owner", "--no-acl", f"-f{path}", url], check=True)
     finally:
         databases.drop(f"{NAME}_old")
-    assert "Left out" not in site.run("restore", str(path), "--no-input", role="owner")
+    output = site.run("restore", str(path), "--no-input", role="owner", SECRET_KEY_FALLBACKS=dumps.SECRET_KEY)
+    assert "Left out" not in output
     assert site.ask(f"{MERCHANTS} ORDER BY id") == merchants != []
     site.run("migrate", "--check", role="worker")
     after = site.ask(OBJECTS)

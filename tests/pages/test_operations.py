@@ -83,7 +83,7 @@ def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client,
     assert "<strong>strict is late</strong>" in page
     assert "/admin/jobs/subscription/runbooks/queue-behind/" in page
     assert "not shrinking" in page
-    assert table(dora)["strict"][:5] == ["late", "2", "2", ANY, "not shrinking"]
+    assert table(dora)["strict"][:5] == ["late", "20", "20", ANY, "not shrinking"]
     assert table(dora)["strict"][3].startswith("40 min")
     assert page.count("<svg") >= 4
     assert "style=" not in page.split('id="operations"')[1], "the policy forbids it"
@@ -134,7 +134,7 @@ def test_subscriptions_that_need_attention_come_first_although_they_are_empty(
 @pytest.mark.slow
 def test_a_partition_is_named_as_hot_before_it_is_late(dora: Client, send: Any, counting: Count) -> None:
     alive()
-    send("hot")
+    send(*["hot"] * 20)
     pass_time(MINUTE)
     hot = counting().subscription("strict").worst_partition
     assert ("strict", "hot") in states(dora)

@@ -12,6 +12,8 @@ from tests.feeds.server import database_url
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
 
+SECRET_KEY = "released-sample-site-fedcba9876543210fedcba9876543210"  # opens the channel in the dump of 0.5.0
+
 
 def restore(release: str, url: str) -> None:
     """Restores it with the newest pg_restore there is, past the settings that an older server does not know."""

@@ -518,7 +518,7 @@ def test_its_thirteen_waiting_deliveries_give_four_emails_with_any_key(upgraded:
 def test_its_snooze_and_its_held_back_drop_give_two_more_emails_and_a_push_when_they_are_due(
     upgraded: Values, without_pauses: None, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
-    settings.SECRET_KEY = "released-sample-site-fedcba9876543210fedcba9876543210"
+    settings.SECRET_KEY = dumps.SECRET_KEY
     settings.ALERT_SERVERS = ["http://127.0.0.1:8160"]
     pushes = answer_with(monkeypatch, 200)
     collect_emails()
