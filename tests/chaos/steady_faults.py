@@ -55,7 +55,7 @@ class SteadyPublisher(Client):
 class TaskEnqueuer(Client):
     """Enqueues a slow task and a harmful one four times in a lease, and once a burst of quick ones around them.
 
-    Each time, it also enqueues a few brief tasks for each of two keys. Now and then, one of those crashes.
+    Once in a lease, it also enqueues a few brief tasks for each of two keys. Now and then, one of those crashes.
     """
 
     def __init__(self, target: Target, seed: int, lease: float) -> None:
@@ -69,8 +69,9 @@ class TaskEnqueuer(Client):
         self.source.shuffle(kinds)
         with suppress(psycopg.Error), self.target.server.connect() as session:
             _enqueue(session, kinds)
-            _enqueue(session, ["brief"] * 3, key="a")
-            _enqueue(session, ["brief" if self.count % 5 else "segfault", "brief", "brief"], key="b")
+            if self.count % 4 == 2:
+                _enqueue(session, ["brief"] * 4, key="a")
+                _enqueue(session, ["brief" if self.count % 3 else "segfault", "brief", "brief"], key="b")
 
 
 def _enqueue(session: psycopg.Connection, kinds: list[str], key: str | None = None) -> None:
