@@ -31,7 +31,7 @@ from pricing.feeds import arrivals
 from pricing.models import PriceSource
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests import cast
+from tests import cast, soak
 from tests.catalogues.conftest import _leave_no_stage  # noqa: F401
 from tests.catalogues.importing import taken
 from tests.catalogues.test_changing_columns import BRANDS, imported_by_older_release
@@ -418,7 +418,8 @@ def test_every_alarm_has_a_scenario():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("alarm", SCENARIOS)
+@pytest.mark.sampled
+@pytest.mark.parametrize("alarm", soak.choose(list(SCENARIOS), 12))
 def test_an_alarm_opens_by_itself_and_is_reported(site, request, alarm):
     site.step()
     assert not Incident.objects.exists()
