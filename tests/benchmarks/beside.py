@@ -32,7 +32,8 @@ def describe(runs: list[measure.DrainResult]) -> str:
     rate = median(run.rate for run in runs)
     worker_cpu = median(run.cpu_us for run in runs)
     server_cpu = median(run.server_cpu_us for run in runs)
-    return f"{rate:12,.0f}{worker_cpu:11,.1f}{server_cpu:11,.1f}"
+    each_run = " ".join(f"{run.rate:,.0f}" for run in runs)
+    return f"{rate:12,.0f}{worker_cpu:11,.1f}{server_cpu:11,.1f}   {each_run}"
 
 
 def main() -> None:
@@ -40,19 +41,22 @@ def main() -> None:
     parser = ArgumentParser(description=__doc__)
     parser.add_argument("checkout", type=Path)
     parser.add_argument("--only", choices=list(DRAINS))
-    parser.add_argument("--runs", type=int, default=3, help="print the medians of so many runs")
+    parser.add_argument("--runs", type=int, default=4, help="print the medians of so many runs")
     options = parser.parse_args()
     checkout = options.checkout.resolve(strict=True)
     with server.running():
         print(server.described())
-        print(f"{'':26}{'per second':>12}{'worker µs':>11}{'server µs':>11}", flush=True)
+        print(f"{'':26}{'per second':>12}{'worker µs':>11}{'server µs':>11}   each run", flush=True)
         for name in [options.only] if options.only else DRAINS:
             system, count = DRAINS[name]
-            here, there = [], []
+            here: list[measure.DrainResult] = []
+            there: list[measure.DrainResult] = []
+            turns = [(here, system), (there, replace(system, checkout=checkout))]
             for number in range(1, options.runs + 1):
                 print(f"{name}: run {number} of {options.runs} …", file=sys.stderr, flush=True)
-                here.append(drain(system, count))
-                there.append(drain(replace(system, checkout=checkout), count))
+                for results, drained_by in turns:
+                    results.append(drain(drained_by, count))
+                turns.reverse()  # neither always follows the other
             print(f"{f'{name}, this checkout':26}{describe(here)}")
             print(f"{f'{name}, the other':26}{describe(there)}", flush=True)
 
