@@ -1,15 +1,25 @@
 """Models what alerts report, from the rules in docs/using/alerts.md. Shares no code with the product.
 
-A test tells `Reference` what the shops did, and compares its reports with the emails. Prices are cents of one currency.
+1. We email you when a wine comes down to your price, arrives, or is back after 30 days.
+2. Within your price, or if you named none, we also email you when its best price falls 5% below its usual price.
+3. The usual price is the middle one of its best prices over the last 90 days.
+4. You hear of each sale once, and of a wine's sales at most once a week.
+5. A price 5% below your last email, or before that below the price when you created the alert, is sent at once.
+
+A test tells `Reference` what the shops did, and compares its reports with the emails. Unlike the product, the model
+forgets nothing: it has each wine's whole past, and each alert remembers all offers as it last saw them.
 """
 
 from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from fractions import Fraction
+from itertools import pairwise
 from typing import NamedTuple
 
-COOLDOWN, WEEK, MONTH = timedelta(hours=6), timedelta(days=7), timedelta(days=30)
+COOLDOWN, WEEK, FORTNIGHT = timedelta(hours=6), timedelta(days=7), timedelta(days=14)
+MONTH, QUARTER = timedelta(days=30), timedelta(days=90)
 
 
 @dataclass
@@ -22,6 +32,7 @@ class ExpectedAlert:
     kind: str = "price"
     shop: str = ""
     snoozed_until: datetime | None = None
+    is_paused: bool = False
 
 
 class OfferChange(NamedTuple):
@@ -30,10 +41,11 @@ class OfferChange(NamedTuple):
     wine: str
     shop: str
     cents: int | None
+    currency: str = ""  # if it is not that of the alerts
     is_lapse: bool = False
     is_first_import: bool = False
-    is_replaced: bool = False  # by a later change, before this one was matched
-    age: timedelta = timedelta(0)  # when it is matched
+    is_merged: bool = False  # an operator has found that this offer is one of this wine
+    age: timedelta = timedelta(0)  # when we learn of it
 
 
 class ExpectedReport(NamedTuple):
@@ -47,216 +59,290 @@ def is_drop(cents: int, earlier: int | None) -> bool:
     return earlier is not None and cents * 100 <= earlier * 95
 
 
+class Past:
+    """What some shops have done with one wine. All prices are in the alerts' currency, by today's rates."""
+
+    def __init__(self, changes: list[tuple[datetime, OfferChange]], rates: dict[str, Fraction]) -> None:
+        self.rates = rates
+        self.by_shop = defaultdict(list)
+        for at, change in changes:
+            own = self.by_shop[change.shop]
+            if change.cents and own and own[-1][1].is_lapse:
+                own.pop()  # it was on sale all along
+            own.append((at, change))
+        self.latest = {shop: own[-1][1] for shop, own in self.by_shop.items()}
+        self.in_stock = {shop: change for shop, change in self.latest.items() if change.cents}
+        self.lapsed = {shop: own[-2][1] for shop, own in self.by_shop.items() if own[-1][1].is_lapse}
+        self.offer = min(self.in_stock.values(), key=lambda each: (self.cents(each), each.shop), default=None)
+        self.best = self.offer and self.cents(self.offer)
+
+    def cents(self, change: OfferChange) -> int:
+        return round(change.cents * self.rates.get(change.currency, 1))
+
+    def periods(self, until: datetime) -> list[tuple[datetime, datetime, int | None]]:
+        """Returns the start, the end and the best price of each period between two changes."""
+        times = sorted({until, *(at for own in self.by_shop.values() for at, _ in own)})
+        return [(start, end, self._best_at(start)) for start, end in pairwise(times)]
+
+    def _best_at(self, time: datetime) -> int | None:
+        standing = ([change for at, change in own if at <= time][-1:] for own in self.by_shop.values())
+        return min((self.cents(last[0]) for last in standing if last and last[0].cents), default=None)
+
+    def sale(self, now: datetime) -> tuple[int, datetime] | None:
+        """Returns the usual price and when the best price was last no drop from it, or None if we know too little."""
+        periods = []
+        for start, end, cents in self.periods(now):
+            if cents and end > now - QUARTER:
+                periods.append((min([cents, *self._unseen_at(start)]), end - max(start, now - QUARTER), end))
+        total = sum((length for _, length, _ in periods), timedelta(0))
+        if total < FORTNIGHT:
+            return None
+        for usual in sorted({cents for cents, _, _ in periods}):
+            if 2 * sum((length for cents, length, _ in periods if cents <= usual), timedelta(0)) >= total:
+                return usual, max(end for cents, _, end in periods if not is_drop(cents, usual))
+
+    def _unseen_at(self, time: datetime) -> list[int]:
+        """A shop that we only got to know later may have had its first price all along."""
+        firsts = (self.by_shop[shop][0] for shop in self.in_stock)
+        return [self.cents(first) for at, first in firsts if at > time and (first.is_first_import or first.is_merged)]
+
+
 @dataclass
 class WineModel:
-    """One wine as one alert sees it. Each kind of alert adds what it notices, and when that is a reason to email."""
+    """One wine as one alert sees it. Each kind of alert adds what it notices."""
 
     alert: ExpectedAlert
-    offers: dict[str, OfferChange] = field(default_factory=dict)
-    lapsed: dict[str, OfferChange] = field(default_factory=dict)
-    earlier: list[OfferChange] = field(default_factory=list)
-    news: str = ""  # noticed, and not yet decided
-    emailed_cents: int | None = None
+    seen: Past
+    heard_at: datetime  # the last email, or else when the alert began
+    news: str = ""  # noticed, and not yet sent
+    known: OfferChange | None = None  # the price that a further drop is measured from
     emailed_at: datetime | None = None
-
-    @property
-    def best(self) -> int | None:
-        return min((offer.cents for offer in self.offers.values()), default=None)
-
-    def apply(self, change: OfferChange, now: datetime) -> None:
-        if change.cents and change.shop in self.lapsed:
-            self.end_lapse(change.shop)
-        before = dict(self.offers)
-        self.lapsed.pop(change.shop, None)
-        self.offers.pop(change.shop, None)
-        if change.cents:
-            self.offers[change.shop] = change
-        elif change.is_lapse:
-            self.lapsed[change.shop] = before[change.shop]
-        self.notice(change, before, now - change.age)
-        if change.cents:
-            self.earlier.append(change)
-
-    def end_lapse(self, shop: str) -> None:
-        """Puts the offer back as it was, so that only a change of its price can be news."""
-        self.offers[shop] = self.lapsed.pop(shop)
+    is_met: bool = False
+    waits_for_sale: bool = False
 
     def begin(self) -> None:
-        """Forgets what happened before the alert was created."""
-        self.news, self.lapsed = "", {}
+        """Takes note of the wine as it is when the alert is created."""
 
-    def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
+    def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        """Returns the reason to email the best price. `lowered` are the offers that their shops have just improved."""
         raise NotImplementedError
 
-    def decide(self, now: datetime) -> str:
-        """Returns the reason to email the best price now, if there is one."""
-        raise NotImplementedError
-
-    def can_email(self, now: datetime) -> bool:
+    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        """Returns the reason of an email that is due now, if there is one."""
+        if self.news or self.waits_for_sale:
+            lowered = list(past.in_stock.values())
+        self.waits_for_sale = False
+        reason = self.notice(past, lowered, now)
+        self.seen = past
         is_snoozed = self.alert.snoozed_until is not None and now < self.alert.snoozed_until
-        return not is_snoozed and any(each.cents == self.best and not each.is_replaced for each in self.offers.values())
+        if not reason or is_snoozed or not self._has_waited(reason, past, now):
+            self.waits_for_sale = bool(reason) and not self.news
+            return ""
+        self.news, self.known, self.is_met = "", past.offer, True
+        self.emailed_at = self.heard_at = now
+        return reason
 
-    def has_waited(self, period: timedelta, now: datetime) -> bool:
-        return self.emailed_at is None or now - self.emailed_at >= period
+    def _has_waited(self, reason: str, past: Past, now: datetime) -> bool:
+        is_further_drop = self.alert.kind != "back" and self.is_further_drop(past.best, past)
+        period = WEEK if reason == "sale" else COOLDOWN
+        return self.emailed_at is None or is_further_drop or now - self.emailed_at >= period
 
-    def note_email(self, now: datetime) -> None:
-        self.news, self.emailed_cents, self.emailed_at = "", self.best, now
+    def is_further_drop(self, cents: int, past: Past) -> bool:
+        return self.known is not None and is_drop(cents, past.cents(self.known))
+
+    def is_within(self, cents: int | None) -> bool:
+        return cents is not None and (self.alert.target is None or cents <= self.alert.target)
+
+    def miss(self, past: Past) -> str:
+        """No offer meets the alert. News still stands if its offer has only lapsed."""
+        self.is_met = False
+        if not any(self.is_within(past.cents(offer)) for offer in past.lapsed.values()):
+            self.news = ""
+        return ""
 
 
 class PriceModel(WineModel):
-    """Reports arrivals, drops and returns after a month, within the target if there is one."""
+    """Reports arrivals, returns after a month, sales and further drops, within the target if there is one."""
 
-    last_best: int | None = None  # stays while the wine is out of stock
-    highest = 0  # since the last email
-    highest_without_lapses = 0
-    sold_out_at: datetime | None = None
-    last_offer_ended_at: datetime | None = None
-
-    @property
-    def best_without_lapses(self) -> int:
-        return min((offer.cents for offer in (self.offers | self.lapsed).values()), default=0)
+    was_outside = False
 
     def begin(self) -> None:
-        if self.alert.target:  # without one, the end of an earlier lapse is no news
-            super().begin()
-        self.news = "already within" if self.best and self.alert.target else ""
-        self.last_best, self.sold_out_at = self.best, None
-        self.highest, self.highest_without_lapses = self.best or 0, self.best_without_lapses
+        standing = self.seen.offer or min(self.seen.lapsed.values(), key=self.seen.cents, default=None)
+        self.known = None if self.alert.target else standing
+        self.is_met = self.known is not None and self.seen.offer is not None
 
-    def end_lapse(self, shop: str) -> None:
-        super().end_lapse(shop)
-        if self.last_best and self.best < self.last_best:
-            self._measure_drops_from(max(self.best, self.highest_without_lapses))
-        self.last_best, self.highest = self.best, max(self.highest, self.best)
-        self.sold_out_at = None
+    def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        if not self.is_within(past.best):
+            stands_in = any(self.is_within(past.cents(offer)) for offer in past.lapsed.values())
+            self.was_outside |= self.is_met and past.best is not None and not stands_in
+            return self.miss(past)
+        lowered_to = min(map(past.cents, lowered), default=None)
+        if not self.is_met and not self.news:
+            reason = self._find_arrival(past, now)
+            if reason and past.offer.currency and not self.is_within(lowered_to):
+                return ""  # an exchange rate has done it
+            if reason and self._is_only_found(past):
+                self.known = past.offer
+            else:
+                self.news = reason
+            self.is_met, self.was_outside = not self.news, self.was_outside and bool(self.news)
+        if self.news:
+            return self.news
+        return self._find_drop(past, lowered_to, now) if lowered_to else ""
 
-    def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
-        if change.cents is None and change.shop in shops_before:
-            self.last_offer_ended_at = max(self.last_offer_ended_at or now, now)
-        if self.best is None:
-            self.sold_out_at = self.last_offer_ended_at
-            self.news = "" if self.news == "new shop" and not change.is_lapse else self.news
-            return
-        if not change.is_first_import or self.alert.target:
-            self.news = self._find_news(change, shops_before, now) or self.news
-        elif change.cents == self.best:
-            self._measure_drops_from(self.best)
-        self.last_best, self.sold_out_at = self.best, None
-        self.highest = max(self.highest, self.best)
-        self.highest_without_lapses = max(self.highest_without_lapses, self.best_without_lapses)
+    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        self.had_news = bool(self.news or self.waits_for_sale)
+        reason = super().look(past, lowered, now)
+        self.was_outside &= not reason
+        return reason
 
-    def _find_news(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> str:
-        is_newly_listed = all(each.shop != change.shop for each in self.earlier)
-        if self.last_best is None:
-            return "arrival"
-        if self.sold_out_at and now - self.sold_out_at >= MONTH:
-            return "return after a month"
-        if is_newly_listed and not shops_before:
-            return self.news or "new shop"
-        # A crossing that the cooldown held back is still news when the wine returns.
-        before = self.last_best if shops_before else self.highest
-        if self._is_within(self.best) and not self._is_within(before):
-            is_return = change.shop not in shops_before and not is_newly_listed
-            return "same price again" if is_return and self.best == self.emailed_cents else "crossing"
+    def _find_arrival(self, past: Past, now: datetime) -> str:
+        if self.known is None:
+            return "already within" if self.heard_at == now else "arrival"
+        since_heard = [period for period in past.periods(now) if period[1] > self.heard_at]
+        if self.was_outside or any(cents and not self.is_within(cents) for _, _, cents in since_heard):
+            return "crossing"
+        if past.offer.shop not in self.seen.latest:
+            return "new shop"
+        gone_at = None
+        for start, end, cents in past.periods(now):
+            gone_at = None if cents else gone_at or start
+            if gone_at and end > self.heard_at and end - gone_at >= MONTH:
+                return "return after a month"
         return ""
 
-    def decide(self, now: datetime) -> str:
-        news, self.news = self.news, ""
-        if not self._is_within(self.best):
+    def _is_only_found(self, past: Past) -> bool:
+        """Returns whether the best offer is one that we have merely got to know, and so no news without a price."""
+        return self.alert.target is None and (past.offer.is_first_import or past.offer.is_merged)
+
+    def _find_drop(self, past: Past, cents: int, now: datetime) -> str:
+        usual, began_at = past.sale(now) or (None, None)
+        is_new_sale = is_drop(cents, usual) and began_at > self.heard_at
+        if not (self.is_further_drop(cents, past) or is_new_sale):
             return ""
-        if news and self.has_waited(WEEK if news == "same price again" else COOLDOWN, now):
-            return news
-        if is_drop(self.best, self.emailed_cents):
-            return "further drop"
-        return "drop" if is_drop(self.best, self.highest) and self.has_waited(WEEK, now) else ""
-
-    def note_email(self, now: datetime) -> None:
-        super().note_email(now)
-        self.highest, self.highest_without_lapses = self.best, self.best_without_lapses
-
-    def _measure_drops_from(self, cents: int) -> None:
-        self.highest = self.highest_without_lapses = min(self.highest, cents)
-        self.emailed_cents = self.emailed_cents and min(self.emailed_cents, cents)
-
-    def _is_within(self, cents: int) -> bool:
-        return self.alert.target is None or cents <= self.alert.target
+        if not self.had_news and (past.offer.is_merged or self._is_only_found(past)):
+            self.known = min(self.known, past.offer, key=past.cents)
+            return ""
+        return "further drop" if self.is_further_drop(past.best, past) else "sale"
 
 
 class LowModel(WineModel):
     """Reports a price below all earlier ones. While that price lasts, only a further 5% is news."""
 
-    is_met = False
+    def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        is_as_low = self.known is not None and past.best is not None and past.best <= past.cents(self.known)
+        if is_as_low and not self.news and past.offer.shop in self.seen.lapsed:
+            self.is_met |= past.cents(self.seen.lapsed[past.offer.shop]) <= past.cents(self.known)
+        if self.is_met and is_as_low:
+            is_lower = past.offer in lowered and not past.offer.is_merged and self.is_further_drop(past.best, past)
+            return "new low" if is_lower or (self.is_further_drop(past.best, past) and self.was_waiting) else ""
+        if past.offer in lowered and self._is_low(past):
+            self.is_met, self.news = False, "new low"
+            return self.news
+        return self.miss(past)
 
-    def end_lapse(self, shop: str) -> None:
-        super().end_lapse(shop)
-        self.is_met = self.is_met or self.offers[shop].cents <= (self.emailed_cents or 0)
+    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        self.was_waiting = self.waits_for_sale
+        return super().look(past, lowered, now)
 
-    def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
-        self.is_met = self.is_met and self.best is not None and self.best <= self.emailed_cents
-        is_low = change.cents and self.earlier and all(change.cents < each.cents for each in self.earlier)
-        self.news = "new low" if is_low else ""
+    def _is_low(self, past: Past) -> bool:
+        own = [change for _, change in past.by_shop[past.offer.shop]]
+        while own and own[-1][2:4] == past.offer[2:4]:
+            own.pop()
+        others = [change for shop, of in past.by_shop.items() if shop != past.offer.shop for _, change in of]
+        earlier = [past.cents(change) for change in (*own, *others) if change.cents]
+        is_old_and_unchanged = not own and past.offer.is_first_import and past.by_shop[past.offer.shop][0][0] < self.began_at
+        return bool(earlier) and past.best < min(earlier) and not past.offer.is_merged and not is_old_and_unchanged
 
-    def decide(self, now: datetime) -> str:
-        news, self.news = self.news, ""
-        was_met, self.is_met = self.is_met, self.is_met or bool(news)
-        if self.is_met and is_drop(self.best, self.emailed_cents):
-            return "new low"
-        return news if not was_met and self.has_waited(COOLDOWN, now) else ""
+    def begin(self) -> None:
+        self.began_at = self.heard_at
 
 
 class StockModel(WineModel):
     """Reports an offer after there was none. Within the cooldown, the email waits for its end."""
 
-    def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
-        if change.cents and not shops_before:
+    def begin(self) -> None:
+        self.is_met = self.seen.offer is not None
+        self.known_lapses = set()
+
+    def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        is_confirmed_again = past.offer is not None and past.offer.shop in self.known_lapses
+        self.known_lapses = (self.known_lapses | self.seen.in_stock.keys()) & past.lapsed.keys()
+        if past.offer is None:
+            return self.miss(past)
+        if not self.is_met and not is_confirmed_again:
             self.news = "back in stock"
-        elif not self.offers and not change.is_lapse:
-            self.news = ""
+        self.is_met = not self.news
+        return self.news
 
-    def decide(self, now: datetime) -> str:
-        return self.news if self.has_waited(COOLDOWN, now) else ""
+    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        reason = super().look(past, lowered, now)
+        if reason:
+            self.known_lapses = set()
+        return reason
 
 
+@dataclass
 class Reference:
     """All alerts of a site. Each method returns what their owners have to hear because of it."""
 
-    def __init__(self) -> None:
-        self.models: dict[str, list[WineModel]] = defaultdict(list)
-        self.history: dict[str, list[OfferChange]] = defaultdict(list)
+    rates: dict[str, Fraction] = field(default_factory=dict)
+    models: dict[str, list[WineModel]] = field(default_factory=lambda: defaultdict(list))
+    history: dict[str, list[tuple[datetime, OfferChange]]] = field(default_factory=lambda: defaultdict(list))
 
     def add(self, alert: ExpectedAlert, now: datetime) -> list[ExpectedReport]:
-        reports = []
+        """Creates an alert, or lets one begin anew whose owner has changed it."""
         for wine in alert.wines:
-            model = {"price": PriceModel, "low": LowModel, "back": StockModel}[alert.kind](alert)
-            for change in self.history[wine]:
-                if alert.shop in ("", change.shop):
-                    model.apply(change, now)
+            kind = {"price": PriceModel, "low": LowModel, "back": StockModel}[alert.kind]
+            model = kind(alert, self._past(wine, alert), heard_at=now)
             model.begin()
-            self.models[wine].append(model)
-            reports += _report(wine, model, now)
-        return reports
+            self.models[wine] = [*(each for each in self.models[wine] if each.alert is not alert), model]
+        return self.check(alert, now)
+
+    def check(self, alert: ExpectedAlert, now: datetime) -> list[ExpectedReport]:
+        """Compares today's prices with those that a new or resumed alert has last seen."""
+        models = [(wine, model) for wine in alert.wines for model in self.models[wine] if model.alert is alert]
+        return [report for wine, model in models for report in self._look(wine, model, None, now)]
 
     def process(self, changes: list[OfferChange], now: datetime) -> list[ExpectedReport]:
         """All changes come before the emails. So an alert reports a wine once, at the price that is then its best."""
-        waiting = {}
+        changed, lowered = defaultdict(set), defaultdict(set)
         for change in changes:
-            self.history[change.wine].append(change)
-            for model in self.models[change.wine]:
-                if model.alert.shop in ("", change.shop):
-                    model.apply(change, now)
-                    for report in _report(change.wine, model, now):
-                        waiting[id(model)] = (model, report)
-        for model, _ in waiting.values():
-            model.note_email(now)
-        return [report._replace(cents=model.best) for model, report in waiting.values()]
+            earlier = [each for _, each in self.history[change.wine] if each.shop == change.shop]
+            changed[change.wine].add(change.shop)
+            if change.cents and not (earlier and earlier[-1].cents and earlier[-1].cents <= change.cents):
+                lowered[change.wine].add(change.shop)
+            self.history[change.wine].append((now - change.age, change))
+        is_merge = any(change.is_merged for change in changes)
+        return [
+            report
+            for wine, shops in changed.items()
+            for model in self.models[wine]
+            if is_merge or model.alert.shop in ("", *shops)
+            for report in self._look(wine, model, None if is_merge else lowered[wine], now)
+        ]
 
     def send_held_back(self, now: datetime) -> list[ExpectedReport]:
-        return [each for wine, models in self.models.items() for model in models for each in _report(wine, model, now)]
+        reports = []
+        for wine, models in self.models.items():
+            for model in models:
+                has_woken = model.alert.snoozed_until is not None and model.alert.snoozed_until <= now
+                if has_woken or model.news or model.waits_for_sale:
+                    reports += self._look(wine, model, None, now)
+        for model in (model for models in self.models.values() for model in models):
+            if model.alert.snoozed_until is not None and model.alert.snoozed_until <= now:
+                model.alert.snoozed_until = None
+        return reports
 
+    def _look(self, wine: str, model: WineModel, lowered: set[str] | None, now: datetime) -> list[ExpectedReport]:
+        """Without the shops that have `lowered` a price, every price counts as new."""
+        if model.alert.is_paused:
+            return []
+        past = self._past(wine, model.alert)
+        offers = [offer for shop, offer in past.in_stock.items() if lowered is None or shop in lowered]
+        reason = model.look(past, offers, now)
+        return [ExpectedReport(model.alert.owner, wine, past.best, reason)] if reason else []
 
-def _report(wine: str, model: WineModel, now: datetime) -> list[ExpectedReport]:
-    reason = model.can_email(now) and model.decide(now)
-    if not reason:
-        return []
-    model.note_email(now)
-    return [ExpectedReport(model.alert.owner, wine, model.best, reason)]
+    def _past(self, wine: str, alert: ExpectedAlert) -> Past:
+        changes = [(at, change) for at, change in self.history[wine] if alert.shop in ("", change.shop)]
+        return Past(changes, dict(self.rates))
