@@ -150,7 +150,8 @@ def _on_special_terms(plain: Schema) -> Schema:
         pattern=KEY_PATTERN,
     )
     fields = {**plain["properties"], "type": convenience("The message type.", const=type_), "terms": terms}
-    return event(type_, "1.0", f"Like `{plain['title']}`, for an offer on special terms.", fields)
+    version = "1.1" if plain["title"] == OFFER_WITHDRAWN else "1.0"
+    return event(type_, version, f"Like `{plain['title']}`, for an offer on special terms.", fields)
 
 
 _OFFER_SCHEMAS: dict[str, Schema] = {
@@ -162,9 +163,10 @@ _OFFER_SCHEMAS: dict[str, Schema] = {
     ),
     OFFER_WITHDRAWN: _availability_event(
         OFFER_WITHDRAWN,
-        "1.2",
+        "1.3",
         "A merchant no longer offers a wine. `price_usd` is its last price.",
         why=convenience("A human-readable reason.", type="string", minLength=1),
+        is_lapse=convenience("True if we can no longer confirm the offer, which may still be on sale.", type="boolean"),
     ),
     OFFER_RETURNED: _availability_event(
         OFFER_RETURNED,

@@ -122,7 +122,8 @@ class PriceChanged:
 class AvailabilityChanged:
     """A merchant no longer offers a wine, or offers it again. `price_usd` is the last price, or the new one.
 
-    `why` is for people. If the offer returned at another price, `price_event_id` is the `wine.price_changed` for it.
+    `why` is for people. `is_lapse`: we can no longer confirm the offer, which may still be on sale. If the offer
+    returned at another price, `price_event_id` is the `wine.price_changed` for it.
     """
 
     event_id: str
@@ -137,6 +138,7 @@ class AvailabilityChanged:
     native_price: Decimal | None = None
     native_currency: str = ""
     terms: str = PLAIN
+    is_lapse: bool = False
 
     @property
     def offered(self) -> bool:
@@ -144,8 +146,9 @@ class AvailabilityChanged:
 
     def as_message(self, attributes: Mapping[str, str] = NO_ATTRIBUTES) -> NewMessage:
         details = {"price_usd": _cents(self.price_usd), "currency": PRICE_CURRENCY}
-        optional = {"why": self.why, "price_event_id": self.price_event_id}
-        return _message(self, self.type, details | {name: text for name, text in optional.items() if text}, attributes)
+        optional = {"why": self.why, "is_lapse": self.is_lapse, "price_event_id": self.price_event_id}
+        known = {name: value for name, value in optional.items() if value}
+        return _message(self, self.type, details | known, attributes)
 
     @classmethod
     def parse(cls, message: Message) -> AvailabilityChanged:
@@ -165,6 +168,7 @@ class AvailabilityChanged:
             native_price=native_price,
             native_currency=native_currency,
             terms=fields.terms(),
+            is_lapse=fields.body.get("is_lapse") is True,
         )
         fields.currency()
         fields.raise_errors()

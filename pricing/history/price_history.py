@@ -54,14 +54,14 @@ WHERE jsonb_typeof(event_id) = 'string' AND event_id #>> '{{}}' <> ''
   AND currency = %(currency)s AND {HAS_VALID_TERMS}
 """  # noqa: S608  (constants)
 # A returned offer has a price, a withdrawn one has none.
-AVAILABILITY_COLUMNS = "wine_id, merchant_id, price_usd, observed_at, event_id, terms"
+AVAILABILITY_COLUMNS = "wine_id, merchant_id, price_usd, observed_at, event_id, terms, is_lapse"
 AVAILABILITY_FROM_BODIES = f"""
 SELECT wine_id #>> '{{}}', merchant_id #>> '{{}}',
        CASE WHEN type = ANY(%(returned)s::text[]) THEN price_usd::numeric END,
-       occurred_at::timestamptz, event_id #>> '{{}}', {TERMS}
+       occurred_at::timestamptz, event_id #>> '{{}}', {TERMS}, coalesce(is_lapse = 'true', false)
 FROM jsonb_to_recordset(%(bodies)s::jsonb) AS body (
     event_id jsonb, type text, wine_id jsonb, merchant_id jsonb, price_usd jsonb, currency text, occurred_at text,
-    terms text)
+    terms text, is_lapse jsonb)
 WHERE type = ANY(%(availability)s::text[])
   AND jsonb_typeof(event_id) = 'string' AND event_id #>> '{{}}' <> ''
   AND jsonb_typeof(wine_id) = 'string' AND length(wine_id #>> '{{}}') BETWEEN 1 AND %(longest_id)s

@@ -189,6 +189,9 @@ class Availability(models.Model):
         null=True,
         help_text="The price when it came back in stock. Empty if it went out of stock.",
     )
+    is_lapse = models.BooleanField(
+        default=False, db_default=False, help_text="Whether we could no longer confirm it. It may have stayed on sale."
+    )
     observed_at = models.DateTimeField(help_text="The time of the price, according to the merchant.")
     event_id = models.TextField()
     recorded_at = models.DateTimeField(db_default=Now())

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from decimal import Decimal
+from typing import Any
 
 from django.conf import settings
 from django.db import transaction
@@ -340,7 +341,9 @@ class OfferChanges:
             return None
         if offer.withdrawn_at:
             attributes = {**attributes, AFTER_LAPSE_ATTRIBUTE: "yes"}
-        return self._publish_availability(OFFER_WITHDRAWN, key, offer, ended.seen_at, attributes, why=why)
+        return self._publish_availability(
+            OFFER_WITHDRAWN, key, offer, ended.seen_at, attributes, why=why, is_lapse=ended.is_lapsed
+        )
 
     def _set_offer(self, key: WineTerms, offer: OfferState) -> None:
         if offer != self.offers.get(key):
@@ -389,7 +392,7 @@ class OfferChanges:
         return event.event_id
 
     def _publish_availability(
-        self, type_: str, key: WineTerms, offer: OfferState, at: datetime, attributes: Mapping[str, str], **details: str
+        self, type_: str, key: WineTerms, offer: OfferState, at: datetime, attributes: Mapping[str, str], **details: Any
     ) -> str:
         wine_id, terms = key
         event = AvailabilityChanged(

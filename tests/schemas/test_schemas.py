@@ -65,7 +65,7 @@ def test_availability_schemas_match_what_is_published_and_parsed(
     type_: str,
 ) -> None:
     schema = MESSAGES[type_]
-    details = {"price_event_id": "evt_2"} if type_ == OFFER_RETURNED else {"why": "out of stock"}
+    details = {"price_event_id": "evt_2"} if type_ == OFFER_RETURNED else {"why": "not read", "is_lapse": True}
     event = AvailabilityChanged(
         event_id="evt_1",
         type=type_,

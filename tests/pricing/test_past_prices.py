@@ -1,0 +1,96 @@
+"""A wine's usual and lowest price."""
+
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+
+import pytest
+from django.utils import timezone
+
+from jobs.testing import run_pending
+from pricing.history.past_prices import USUAL_PERIOD, OfferHistory, PastPrices, StockChange
+from pricing.history.recent_prices import load_histories
+from pricing.models import Availability
+from pricing.offers.price_steps import ObservedPrice, in_dollars
+from pricing.offers.services import withdraw_offers
+from tests.alerts.market import moment, sell, shop
+from tests.cast import wine
+
+NOW = datetime(2026, 6, 1, tzinfo=UTC)
+SOLD_OUT, LAPSED = "sold out", "lapsed"
+
+
+def offer(changes, *, at="A", has_arrived=True):
+    """`changes` are a price, SOLD_OUT or LAPSED by the number of days ago."""
+    prices, stock, withdrawn_at = [], [], None
+    for days, change in changes.items():
+        time = NOW - timedelta(days=days)
+        if change in (SOLD_OUT, LAPSED):
+            stock.append(StockChange(time, has_ended=True, is_lapse=change == LAPSED))
+        else:
+            prices.append(ObservedPrice(time, at, Decimal(change)))
+            stock += [StockChange(time, has_ended=False)] if withdrawn_at else []
+        withdrawn_at = time if change in (SOLD_OUT, LAPSED) else None
+    return OfferHistory(prices, stock, prices[-1], withdrawn_at, has_arrived)
+
+
+def past(*offers):
+    return PastPrices(offers, in_dollars, now=NOW)
+
+
+@pytest.mark.parametrize(
+    ("changes", "usual"),
+    [
+        ({90: 40, 8: 44, 1: 40}, 40),
+        ({400: 20, 60: 52, 3: 38}, 52),
+        ({90: 50, 46: 40}, 40),
+        ({90: 50, 44: 40}, 50),
+        ({14: 50}, 50),
+        ({13: 50, 1: 40}, None),
+        ({200: 50, 80: SOLD_OUT, 3: 40}, None),
+        ({200: 50, 70: SOLD_OUT, 3: 40}, 50),
+    ],
+)
+def test_the_usual_price_is_the_middle_one_of_the_days_in_stock(changes, usual):
+    assert past(offer(changes)).usual == usual
+
+
+@pytest.mark.parametrize(
+    ("changes", "usual"),
+    [
+        ({90: 40, 80: SOLD_OUT, 1: 40}, 52),
+        ({90: 40, 80: LAPSED, 1: 40}, 40),
+        ({90: 40, 80: LAPSED}, 52),
+        ({90: 40, 80: LAPSED, 5: SOLD_OUT, 1: 40}, 52),
+    ],
+)
+def test_a_dearer_shop_stands_in_unless_the_offer_returns_from_a_lapse(changes, usual):
+    assert past(offer(changes), offer({90: 52}, at="B")).usual == usual
+
+
+@pytest.mark.parametrize(("has_arrived", "usual"), [(True, 52), (False, 40)])
+def test_a_shop_that_we_only_begin_to_read_reduces_no_wine(has_arrived, usual):
+    assert past(offer({90: 52}), offer({1: 40}, at="B", has_arrived=has_arrived)).usual == usual
+
+
+def test_the_lowest_price_is_an_earlier_one_and_needs_some_history():
+    lowest = past(offer({200: 38, 150: 52, 100: 38, 95: 52, 1: 30})).lowest_before
+    assert (lowest.price, lowest.at) == (38, NOW - timedelta(days=100))
+    assert past(offer({5: 52, 1: 30})).lowest_before is None
+
+
+@pytest.mark.django_db
+@pytest.mark.slow
+@pytest.mark.parametrize("is_marked", [True, False])
+def test_the_stored_history_has_the_old_low_and_knows_a_lapse(is_marked):
+    for days, amount in [(300, 45), (250, 30), (200, 47), (150, 40)]:
+        sell("US", amount, days_ago=days)
+    sell("GB", 52, days_ago=150, currency="USD")
+    at = moment(80)
+    withdraw_offers(merchant=shop("US"), wine_ids=[wine().pk], at=at, why="unread", now=at, is_lapse=True)
+    sell("US", 40, days_ago=2)
+    run_pending("price-history")
+    assert Availability.objects.filter(is_lapse=True).update(is_lapse=is_marked) == 1
+
+    now = timezone.now()
+    stored = PastPrices(load_histories([wine().pk], since=now - USUAL_PERIOD)[wine().pk], in_dollars, now=now)
+    assert (stored.usual, stored.lowest_before.price) == (40, 30)
