@@ -12,19 +12,20 @@ from django.conf import settings
 from django.template.defaultfilters import pluralize
 from django.urls import reverse
 from django.utils import timezone
+from django.utils.text import capfirst
 
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
-from alerts.offer_facts import LowRank, OfferFacts, marked
+from alerts.offer_facts import marked
 from alerts.saved_search import SavedSearch
 from alerts.wording import format_days, format_percent
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
-from pricing.money.conversion import original_of
+from pricing.money.conversion import load_amount, original_of
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import with_producer
 from pricing.offers.labels import describe_tax
-from pricing.regions.dates import format_clock, format_date, format_day
+from pricing.regions.dates import format_clock, format_date, format_day, format_month
 from pricing.regions.formats import current_format
 from pricing.stockists import Stockist, Trouble
 from pricing.visibility import SHOP_LINKS
@@ -251,7 +252,7 @@ def notify_again(alert: Alert) -> str:
         wine = "a wine"
     elif alert.any_vintage:
         wine = "a vintage"
-    drop_or_return = f"drops by {percent}, or is back after a month out of stock"
+    drop_or_return = f"falls {percent} below this price or its usual one, or is back after a month out of stock"
     if alert.kind == Alert.Kind.ANY:
         return f"We’ll email you whenever {wine} arrives, {drop_or_return}."
     target = "your price" if alert.percent is None else "the target"
@@ -379,12 +380,9 @@ def done(action: str, count: int = 1) -> str:
 
 # --- Notifications and summaries --------------------------------------------------------------------------------
 
-RECORD_LOW: dict[str, str] = {
-    LowRank.LOWER: "Yes, this is the lowest price in our {days} of records",
-    LowRank.SAME: "It matches the lowest price in our {days} of records",
-    LowRank.HIGHER: "No, we’ve seen a lower price",
-}
-MIN_RECORDED_DAYS = 7  # in a shorter history nearly every drop is a record
+NO_USUAL_PRICE = "no usual price yet"
+LOWEST_SO_FAR = "this is the lowest price we’ve seen"
+MONTH_NEEDS_YEAR_AFTER = timedelta(days=300)
 
 
 def price_with_terms(notification: Notification) -> str:
@@ -419,9 +417,10 @@ def _state_price(notification: Notification, price: str) -> str:
 
 
 def push_text(notification: Notification, *, more_wines: int = 0) -> str:
-    """Returns what follows the headline in a chat: the shop's title, the age of an old price, and the links."""
+    """Returns what follows the headline in a chat: the price history, the shop's title, and the links."""
     facts = notification.facts
     lines = (
+        capfirst(price_history(notification)),
         facts.title and f"Shop’s title: {facts.title}",
         facts.last_seen_on and f"Last seen: {format_date(facts.last_seen_on)}",
         wine_url(notification),
@@ -466,7 +465,7 @@ def reason(notification: Notification) -> str:
     if alert.percent is not None:
         is_first = not notification.was_fired and notification.target == alert.target
         return f"down {format_percent(alert.percent)} or more" if is_first else stored
-    if notification.was_fired and (alert.is_search or notification.facts.highest):
+    if notification.was_fired and alert.is_search:
         return stored
     target = format_money(notification.target, notification.currency)
     return f"at your {target}" if notification.new_price == notification.target else f"below your {target}"
@@ -520,18 +519,25 @@ def offer_rows(notification: Notification) -> list[tuple[str, str]]:
         ("Shop’s country", country_name(facts.country)),
         _earlier_price(notification),
         ("Your price", target and format_money(target, currency)),
-        ("Record low", _record_low(facts)),
+        ("Price history", capfirst(price_history(notification))),
         ("Since", email_time(notification.occurred_at, notification.alert.user.time_zone)),
         ("Last seen", facts.last_seen_on and format_date(facts.last_seen_on)),
     )
     return [(name, text) for name, text in rows if text]
 
 
-def _record_low(facts: OfferFacts) -> str:
-    """Returns whether the price is the lowest that we know, or "" if we know too little."""
-    if facts.recorded_days < MIN_RECORDED_DAYS:
-        return ""
-    return RECORD_LOW.get(facts.low_rank, "").format(days=format_days(facts.recorded_days))
+def price_history(notification: Notification) -> str:
+    """Says whether the price is good: “usually $52.00; lowest $38.00 in March”."""
+    facts, currency = notification.facts, notification.currency
+    parts = [NO_USUAL_PRICE] if facts.lacks_usual else []
+    if facts.usual:
+        parts.append(f"usually {format_money(load_amount(facts.usual), currency)}")
+    if facts.lowest and facts.lowest_on:
+        lowest = load_amount(facts.lowest)
+        is_long_ago = notification.created_at.date() - facts.lowest_on > MONTH_NEEDS_YEAR_AFTER
+        earlier = f"lowest {format_money(lowest, currency)} in {format_month(facts.lowest_on, with_year=is_long_ago)}"
+        parts.append(LOWEST_SO_FAR if notification.new_price < lowest else earlier)
+    return "; ".join(parts)
 
 
 def _shop_price(notification: Notification) -> str:
@@ -547,7 +553,7 @@ def _shop_price(notification: Notification) -> str:
 def _earlier_price(notification: Notification) -> tuple[str, str]:
     """Returns the shop's previous price, unless the reason compares with another one: one comparison is enough."""
     facts, old = notification.facts, notification.old_price
-    is_compared = notification.was_fired and (notification.target is None or facts.highest)
+    is_compared = notification.was_fired and notification.target is None
     if old is None or notification.alert.percent or is_compared:
         return "", ""
     text = format_price(marked(old, facts.old_original), notification.currency)

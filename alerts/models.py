@@ -46,7 +46,10 @@ def money(**options: Any) -> models.DecimalField[Any, Any]:
 
 
 class BaseMemory(models.Model):
-    """What an alert remembers of a wine besides its state and its last email. decide/inputs.py explains it."""
+    """What an alert remembers of a wine besides its state and its last email. decide/inputs.py explains it.
+
+    `highest_price` has the noted price.
+    """
 
     highest_price = money(
         null=True, blank=True, help_text="As the merchant stated it. Empty while it is the price of the last email."
@@ -314,10 +317,7 @@ class PageRequest(models.Model):
 
 
 class BaseSeenPrice(models.Model):
-    """The last price of an offer that matching has processed. It has two tables, as offers do.
-
-    The offer itself may be ahead: a price whose event is still queued must not decide what an earlier one does.
-    """
+    """The last price of an offer that an earlier release has matched. Nothing reads it, but its name is released."""
 
     wine = models.ForeignKey(Wine, on_delete=models.CASCADE, db_index=False)
     merchant = models.ForeignKey(Merchant, on_delete=models.CASCADE, db_index=False)

@@ -4,33 +4,22 @@ from __future__ import annotations
 
 from datetime import date
 from decimal import Decimal
-from enum import StrEnum
 from typing import Any, NamedTuple
 
 from pricing.money.conversion import Converted, CurrencyAmount
 from pricing.offers.labels import describe_last_seen, describe_terms
 from pricing.terms import PLAIN
 
-
-class LowRank(StrEnum):
-    """How a price compares with the lowest one before it."""
-
-    UNKNOWN = ""  # there was none, or it depends on the exchange rate
-    LOWER = "lower"
-    SAME = "same"
-    HIGHER = "higher"
-
-
-DAYS = frozenset({"rate_day", "last_seen_on"})  # the facts that are dates
+DAYS = frozenset({"rate_day", "last_seen_on", "lowest_on"})  # the facts that are dates
 
 
 class OfferFacts(NamedTuple):
     """The conditions of an offer, and the merchant's own amounts where they are not in the alert's currency.
 
     The originals are those of the price, of the offer's price before it, and of the alert's last price. `rate_day` is
-    the date of the exchange rate. `case_price` is in the merchant's currency. `low_rank` compares the price with those
-    of the `recorded_days` before it. `title` is the merchant's, in quotes. `last_seen_on` is set if the offer had not
-    been confirmed for days. `highest` is the price that a drop was measured from, unless that is the alert's last one.
+    the date of the exchange rate. `case_price` is in the merchant's currency. `title` is the merchant's, in quotes.
+    `last_seen_on` is set if the offer had not been confirmed for days. `usual` and `lowest` are the wine's usual price
+    and its lowest before, written by `dump_amount`. `highest` is the price that the alert had noted before.
     """
 
     terms: str = PLAIN
@@ -43,8 +32,10 @@ class OfferFacts(NamedTuple):
     highest: CurrencyAmount | None = None
     case_price: CurrencyAmount | None = None
     rate_day: date | None = None
-    low_rank: str = LowRank.UNKNOWN
-    recorded_days: int = 0
+    usual: str = ""
+    lacks_usual: bool = False  # the history is too short for one
+    lowest: str = ""
+    lowest_on: date | None = None
     title: str = ""
     last_seen_on: date | None = None
 

@@ -224,7 +224,7 @@ def apply_to_alerts(*, user_id: int, ids: Iterable[int], action: AlertAction, no
 
 
 def apply_pause(alert: Alert, now: datetime) -> bool:
-    _update(alert, state=Alert.State.PAUSED, snoozed_until=None, snoozed_until_rise=False, recheck_at=None)
+    _update(alert, state=Alert.State.PAUSED, snoozed_until=None, snoozed_until_rise=False)
     return False
 
 

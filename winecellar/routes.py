@@ -2,7 +2,7 @@
 
 from django.conf import settings
 
-from alerts.decide.replay import parse_event
+from alerts.decide.looks import read_look
 from alerts.deliver.channels import handler as channels_handler
 from alerts.deliver.digest import handler as digest_handler
 from alerts.deliver.email import handler as email_handler
@@ -100,7 +100,7 @@ ROUTES = [
         batch=500,
         check=accepting_corrections(price_history.check),
     ),
-    # Decides who is notified of a price. Ordered per wine, so that a drop is never evaluated after a later rise.
+    # Decides who is notified of a price. Ordered per wine, so that a new alert is checked between the right prices.
     Route(
         "alert-matching",
         (*OFFER_CHANGES, ALERT_CREATED, WINE_CORRECTED),
@@ -108,7 +108,7 @@ ROUTES = [
         ordered=True,
         partitions=2,
         batch=200,
-        check=accepting_corrections(parse_event),
+        check=accepting_corrections(read_look),
     ),
     # Checks new searches, and wines that the index has only now. Their prices take the path above.
     # It only acknowledges OFFER_CHANGES and WINE_CORRECTED. Stored queues have them, and unknown types wait for ever.

@@ -1,11 +1,12 @@
-"""Step 2, decide: applies one rule to each wine that an alert watches, and saves the notifications that follow.
+"""Step 2, decide: compares each wine as it is now with what its alerts remember, and saves what follows.
 
-engine       takes a batch of events through the modules below
-loading      loads the offers of its wines
-replay       the offers of a wine before and after each event; last_prices keeps them between batches
-context      the events of each alert; situations describes each from the batch_offers, and lows from the history
+engine       takes a batch through the modules below
+looks        reads from each message which wine or alert to look at
+loading      loads the offers of these wines, and the past of those that may be news
+market       describes a wine by the offers that count for an alert; lows says whether its price is a new low
 candidates   finds and locks the alerts
 watches      pairs them with their wines and with what they remember; first_matches fills a gap in that
-rules        the rule (pure), with its `inputs`, its first half in `remembering`, and its `reasons`
-store        saves decisions and notifications; memories saves what the alerts remember now
+rules        the rule (pure), with its `inputs` and its `reasons`
+store        saves decisions and notifications, with the `facts` of their offers
+memories     saves what the alerts remember now
 """

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
 from typing import Any, NamedTuple
@@ -11,21 +10,25 @@ from typing import Any, NamedTuple
 from django.db.backends.utils import CursorWrapper
 
 from alerts import eligibility
+from alerts.cover.searches import CURRENCIES
+from alerts.cover.wines import AlertWines
 from alerts.decide.inputs import AlertKind, AlertTerms
-from jobs.lib.database import fetch_tuples, run
+from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from jobs.messages import dumps
+from pricing.constants import PRICE_CURRENCY
+from pricing.currencies.display_currency import latest_converter
+from pricing.money.conversion import CurrencyAmount
 from pricing.shopper import Shopper
+from pricing.times import ALWAYS
 
 # A wine may have a hundred thousand alerts. This many are held in memory at a time, all in one transaction.
 CHUNK = 5_000
 
-# Looks up each alert by itself (OFFSET 0). The planner would rather read all decisions on the event each time, among
-# them those of the chunks before: five times as slow for a hundred thousand alerts.
-FIND_DECIDED = """
-SELECT decision.alert_id, decision.event_id FROM unnest(%(alerts)s::bigint[]) AS alert (id) CROSS JOIN LATERAL (
-    SELECT alert_id, event_id FROM alerts_decision WHERE alert_id = alert.id AND event_id = ANY(%(events)s) OFFSET 0
-) decision
-"""
+# In each currency that shops use.
+LOWEST_OFFERS = f"""
+SELECT wine_id, min(coalesce(native_price, price_usd)), coalesce(nullif(native_currency, ''), '{PRICE_CURRENCY}')
+FROM pricing_anyoffer WHERE wine_id = ANY(%(wines)s) AND withdrawn_at IS NULL GROUP BY wine_id, native_currency
+"""  # noqa: S608  (constants)
 # Armed alerts whose target is reached, fired alerts, which may arm, alerts without a target,
 # and those that are named.
 FIND = """
@@ -49,7 +52,7 @@ HAS_MATCHES = """(
 # The columns are the fields of LockedAlert.
 LOCK = f"""
 SELECT alert.id, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
-       CASE WHEN created_at >= %(created_since)s OR state = 'pending' THEN created_at END,
+       CASE WHEN target IS NULL THEN created_at END,
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
        {HAS_MATCHES}, {HAS_MATCHES} AND wine_id IS NOT NULL AND last_notified_at IS NOT NULL
@@ -94,6 +97,14 @@ class LockedAlert(NamedTuple):
     def without_id(self) -> tuple[Any, ...]:
         return self[1:]
 
+    @property
+    def is_pending(self) -> bool:
+        return self.state == "pending"
+
+    def wine_ids(self, wines: AlertWines) -> tuple[str, ...]:
+        """`wines` are those of the alerts that are not for one bottle."""
+        return wines.get(self.id, (self.wine_id,) if self.wine_id else ())
+
     def terms(self) -> AlertTerms:
         return AlertTerms(
             AlertKind(self.kind),
@@ -103,7 +114,7 @@ class LockedAlert(NamedTuple):
             self.low_days,
             self.snoozed_until,
             self.snoozed_until_rise,
-            self.created_at,
+            self.created_at or ALWAYS,
         )
 
     def shopper(self, country: str) -> Shopper:
@@ -111,25 +122,31 @@ class LockedAlert(NamedTuple):
         return Shopper(self.currency, country, self.merchant_id, self.includes_untaxed, self.includes_cases, shop)
 
 
-def find_alerts(
-    *, lowest_prices: Mapping[tuple[str, str], Decimal], wine_ids: Iterable[str], named: Iterable[int]
-) -> list[int]:
-    """Returns alert ids in order. `lowest_prices` are by wine and currency, `named` are alert ids."""
-    prices = [{"wine_id": wine, "currency": code, "price": price} for (wine, code), price in lowest_prices.items()]
+def find_alerts(wine_ids: Collection[str], *, named: Iterable[int]) -> list[int]:
+    """Returns the IDs of the `named` alerts and of those that the offers of these wines may concern, in order."""
+    with pipelined(), by_index():
+        other_currencies = run(CURRENCIES, [])
+        lowest = run(LOWEST_OFFERS, {"wines": list(wine_ids)})
+    currencies = [PRICE_CURRENCY, *(currency for (currency,) in other_currencies.fetchall())]
+    convert = latest_converter().convert
+    prices = [
+        {"wine_id": wine_id, "currency": currency, "price": convert(CurrencyAmount(*stated), currency)}
+        for wine_id, *stated in lowest.fetchall()
+        for currency in currencies
+    ]
     values = {"prices": dumps(prices), "wines": list(wine_ids), "named": sql_array(named)}
     return [alert_id for (alert_id,) in fetch_tuples(FIND, values)]
 
 
-def lock_alerts(ids: Sequence[int], *, now: datetime, created_since: datetime | None) -> Iterator[list[LockedAlert]]:
+def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[LockedAlert]]:
     """Yields chunks of locked alerts in id order. In a pipeline, the server locks the next chunk meanwhile.
 
     Skips alerts that are paused, deleted or expired, and those of people who have not confirmed their email address:
-    they are checked once it is confirmed. Only pending ones and those `created_since` a time get their `created_at`, so
-    that the others can be decided together.
+    they are checked once it is confirmed. Those with a target lack `created_at`, so that they can be decided together.
     """
     previous = None
     for start in range(0, len(ids), CHUNK):
-        values = {"ids": sql_array(ids[start : start + CHUNK]), "now": now, "created_since": created_since}
+        values = {"ids": sql_array(ids[start : start + CHUNK]), "now": now}
         current = run(LOCK, values, keep_plan=False)
         if previous is not None:
             yield _fetch_alerts(previous)
@@ -145,13 +162,3 @@ def _fetch_alerts(cursor: CursorWrapper) -> list[LockedAlert]:
 def sql_array(ids: Iterable[int]) -> str:
     """Returns ids as the text of an array: binding 5,000 parameters takes longer than running the query."""
     return f"{{{','.join(map(str, ids))}}}"
-
-
-def find_decided(alert_ids: Sequence[int], event_ids: Sequence[str]) -> dict[int, frozenset[str]]:
-    """Returns which of these events were decided before, by alert. Makes no query without events."""
-    decided: dict[int, set[str]] = defaultdict(set)
-    if event_ids:
-        query = {"alerts": list(alert_ids), "events": list(event_ids)}
-        for alert_id, event_id in run(FIND_DECIDED, query, keep_plan=False).fetchall():
-            decided[alert_id].add(event_id)
-    return {alert_id: frozenset(events) for alert_id, events in decided.items()}

@@ -1,45 +1,44 @@
 """Gives matches to an alert for several wines whose last email is remembered only in its own row.
 
 Its owner has added vintages to an alert for one bottle, or it was stored with one memory for all its wines. Without
-matches, it would report again what its owner knows. The offers may be ahead of matching here. That hides no news, since
-each event brings the price before it.
+matches, it would report again what its owner knows. So the matches get the prices from before the batch.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
-from datetime import datetime
 
 from django.db.models import F
 
 from alerts.cover.offers import AlertOffers
 from alerts.decide.inputs import WineMemory
+from alerts.decide.market import Market
 from alerts.decide.memories import MatchKey, MemoryWriter
 from alerts.models import Alert, AlertMatch, Notification
 
 
-def create_first_matches(alert_ids: Collection[int], *, is_final: bool, now: datetime) -> None:
-    """Unless this `is_final`, it is done again next time: an upgrade may still be giving the wines their families."""
+def create_first_matches(alert_ids: Collection[int], market: Market) -> None:
+    """Does it again until a price has come, since an upgrade may still be giving the wines their families."""
     alerts = Alert.objects.in_bulk(alert_ids)
     offers = AlertOffers(alerts.values())
     last_emails = _find_last_emails(alerts)
     waiting = AlertMatch.objects.filter(alert__in=alerts, recheck_at__isnull=False)
     unreported = {(match.alert_id, match.wine_id): match.recheck_at for match in waiting}
-    writer = MemoryWriter(now)
+    writer = MemoryWriter(market.now)
     for alert in alerts.values():
         for wine_id in set(offers.wine_ids(alert)):
             email = last_emails.get((alert.pk, wine_id))
             memory = WineMemory(emailed_price=email.price, emailed_at=email.created_at) if email else WineMemory()
             memory = memory._replace(recheck_at=unreported.get((alert.pk, wine_id)))
-            best = offers.offers.best(offers.shopper(alert), wine_id)
+            price = market.best_price_before(offers.shopper(alert), wine_id)
             has_fired = alert.state != Alert.State.ARMED if email else alert.state == Alert.State.FIRED
             is_known = has_fired and memory.recheck_at is None
-            if is_known and best and (alert.target is None or best.price <= alert.target):
-                memory = memory._replace(is_met=True, highest=best.price)
+            if is_known and price and (alert.target is None or price <= alert.target):
+                memory = memory._replace(is_met=True, noted_price=price)
             if email or memory.is_met:
                 writer.add_match([alert.pk], wine_id, memory, alert.currency)
     writer.write_matches()
-    if is_final:
+    if any(look.offer for looks in market.looks_by_wine.values() for look in looks):
         Alert.objects.filter(pk__in=alerts).update(matched_email_at=F("last_notified_at"))
 
 

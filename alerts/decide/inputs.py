@@ -1,4 +1,4 @@
-"""Defines what the rule knows: what an alert asks, what it remembers of a wine, and what has happened to that wine.
+"""Defines what the rule knows: what an alert asks, what it remembers of a wine, and how that wine is now.
 
 All amounts are in the alert's currency, by the latest rates.
 """
@@ -11,11 +11,11 @@ from decimal import Decimal
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-from alerts.offer_facts import NO_FACTS, OfferFacts
+from pricing.history.past_prices import PastPrices
 from pricing.money import CENT
 from pricing.money.conversion import Converted
-
-NO_STOCK = "no stock"  # in place of an offer's ID
+from pricing.shopper import OfferKey
+from pricing.times import ALWAYS
 
 
 class AlertKind(StrEnum):
@@ -29,7 +29,7 @@ class AlertKind(StrEnum):
 
 
 class AlertTerms(NamedTuple):
-    """What an alert asks. `floor` is the lowest price of a search. `created_at` is None where it does not matter."""
+    """What an alert asks. `floor` is the lowest price of a search. `created_at` matters only without a target."""
 
     kind: AlertKind
     currency: str
@@ -38,122 +38,119 @@ class AlertTerms(NamedTuple):
     low_days: int | None = None
     snoozed_until: datetime | None = None
     snoozed_until_rise: bool = False
-    created_at: datetime | None = None
+    created_at: datetime = ALWAYS
 
     @property
     def follows_best_price(self) -> bool:
-        """Returns False for “new low” and “back in stock”, which judge single offers, and all their wines as one."""
+        """Returns False for “new low” and “back in stock”, which know no sales, and take all their wines as one."""
         return self.target is not None or self.kind is AlertKind.ANY
 
-    def accepts(self, price: Decimal) -> bool:
+    def accepts(self, price: Decimal | None) -> bool:
+        if price is None:
+            return False
         return (self.target is None or price <= self.target) and (self.floor is None or price >= self.floor)
-
-    def is_older_than(self, time: datetime | None) -> bool:
-        return time is not None and (self.created_at is None or self.created_at <= time)
 
 
 class WineMemory(NamedTuple):
     """What an alert remembers of a wine.
 
-    is_met         the wine meets the alert, and its owner knows
-    highest        its highest best price since the last email, or since an alert without a price began to watch
+    is_met         an offer in stock meets the alert, and its owner knows
     emailed_price  the price in the last email
-    recheck_at     when news that was held back is due
-    offer_id       the event of the offer that the owner knows. A check may see it before matching does
-    is_new         nothing is stored yet
+    noted_price    a later best price that got no email: one that drops are measured from, or one outside the alert
+    recheck_at     when news that has to wait is due
+    offer_id       the event of the offer that has met the alert
+    is_new         the alert has not looked at the wine before
     """
 
     is_met: bool = False
-    highest: Decimal | None = None
     emailed_price: Decimal | None = None
     emailed_at: datetime | None = None
+    noted_price: Decimal | None = None
     recheck_at: datetime | None = None
     offer_id: str = ""
     is_new: bool = False
 
     @property
+    def known_price(self) -> Decimal | None:
+        """Returns the price that a further drop is measured from."""
+        return min(filter(None, (self.emailed_price, self.noted_price)), default=None)
+
+    @property
+    def last_price(self) -> Decimal | None:
+        return self.noted_price or self.emailed_price
+
+    @property
     def has_unsent_news(self) -> bool:
-        """Whether the wine has come to meet the alert, and a snooze or a lapse delays the email."""
+        """Returns whether the wine has come to meet the alert, and the email waits."""
         return not self.is_met and self.recheck_at is not None
 
 
-class WineCause(StrEnum):
-    """Why we look at a wine."""
+class PriceOrigin(StrEnum):
+    """How an offer has come to have its price."""
 
-    # An offer has changed.
-    ARRIVAL = auto()  # a shop has newly put it on sale
-    FIRST_IMPORT = auto()  # we have only now got to know the offer
-    NEW_PRICE = auto()
-    RETURN = auto()
-    SOLD_OUT = auto()
-    LAPSE = auto()
-    # No offer has changed.
-    CHECK = auto()  # the alert was created, changed or resumed
-    RECHECK = auto()  # news is about to be sent
-    COVERED = auto()  # the alert may only now watch the wine
-    CORRECTION = auto()
+    CHANGE = auto()  # also if we do not know
+    RETURN = auto()  # it had sold out or lapsed
+    ARRIVAL = auto()  # its shop has newly listed the wine
+    FIRST_IMPORT = auto()  # we have only got to know the offer
+    CORRECTION = auto()  # an operator has found that the offer is one of this wine
+    INDEX = auto()  # search has only learnt that the wine fits
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class OfferAfterEvent:
-    """An offer in stock after one event. Compared by identity: decisions about the same one are saved together.
+class OfferNow(NamedTuple):
+    """An offer in stock.
 
-    is_current     whether it is still the merchant's latest
-    current_price  its latest price, if it is still in stock
-    is_converted   whether the merchant states the price, or the previous one, in another currency
-    is_new_low     whether it is below every price of the alert's period
-    old_price      the price before, as emails show it
+    occurred_at  since when its shop asks the price
+    changed_at   when we learnt of that
+    is_lowered   whether its shop has just lowered the price or put it on sale. To a check, every offer is
+    old_price    what the same shop asked before
+    lapsed_at    when it had lapsed, if the price has ended a lapse
+    arrived_at   when its shop newly listed it
     """
 
+    wine_id: str
+    key: OfferKey
     price: Decimal
+    currency: str
     occurred_at: datetime
+    changed_at: datetime
     event_id: str = ""
-    is_current: bool = True
-    current_price: Decimal | None = None
-    is_converted: bool = False
-    is_new_low: bool = False
+    is_lowered: bool = False
+    origin: PriceOrigin = PriceOrigin.CHANGE
     old_price: Decimal | None = None
-    wine_id: str = ""
-    merchant_id: str = ""
-    merchant_name: str = ""
-    facts: OfferFacts = NO_FACTS
+    lapsed_at: datetime | None = None
+    arrived_at: datetime | None = None
 
 
-class WineSituation(NamedTuple):
-    """A wine after one event, by the offers that count for an alert.
+class WineNow(NamedTuple):
+    """A wine by the offers that count for an alert.
 
-    offer              the offer that an email would name
-    best_price         None without stock
-    earlier_price      the best price before the event, or the last one before the wine sold out
-    earlier_price_at   when its shop set that price
-    absence            how long it had been without stock before the event. None if it was in stock
-    lowered_to         the price of the event's offer, if its shop has lowered it or put it on sale
-    is_about_best      whether the event's offer is the best one, or was until now
-    lapsed_at          set if the event's offer returns from a lapse, in which it had `lapsed_price`
-    arrived_at         set if all offers in stock are recent arrivals
-    is_old_price       whether search has only learnt more about the wine, and the offer is older than that
-    is_same_return     whether the event's offer is back at the price that it had
-    has_ended_offers   whether an offer has sold out or lapsed
-    has_other_offers   whether offers are in stock that do not count
-    upcoming_offer_id  today's best offer if matching had not reached it before this event, or NO_STOCK
+    offers            those in stock, the best first
+    lapsed_price      the lowest price of those that have lapsed
+    has_sold_out      whether the last change was that one has sold out
+    has_other_offers  whether offers are in stock that do not count
+
+    The rest, and the origin of the best offer, are there only if `rules.needs_past` has asked for them.
     """
 
-    cause: WineCause
-    offer: OfferAfterEvent | None = None
-    best_price: Decimal | None = None
-    earlier_price: Decimal | None = None
-    earlier_price_at: datetime | None = None
-    absence: timedelta | None = None
-    lowered_to: Decimal | None = None
-    is_about_best: bool = True
-    lapsed_at: datetime | None = None
+    offers: tuple[OfferNow, ...] = ()
     lapsed_price: Decimal | None = None
-    arrived_at: datetime | None = None
-    is_old_price: bool = False
-    is_same_return: bool = False
-    has_ended_offers: bool = False
+    has_sold_out: bool = False
     has_other_offers: bool = False
-    upcoming_offer_id: str | None = None
+    past: PastPrices | None = None
+    is_new_low: bool = False
+
+    @property
+    def best(self) -> OfferNow | None:
+        return self.offers[0] if self.offers else None
+
+    @property
+    def lowered_to(self) -> Decimal | None:
+        """Returns the lowest price that a shop has just set. No exchange rate has made that one news."""
+        return next((offer.price for offer in self.offers if offer.is_lowered), None)
+
+    @property
+    def usual_price(self) -> Decimal | None:
+        return self.past.usual if self.past else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,3 +167,6 @@ class RepeatRules:
         level = price * (1 - self.further_fall)
         # Both converted prices are rounded, which must not hide a fall of exactly the step.
         return level + CENT if isinstance(price, Converted) else level
+
+    def is_drop(self, price: Decimal, earlier: Decimal | None) -> bool:
+        return earlier is not None and price < earlier and price <= self.drop_level(earlier)

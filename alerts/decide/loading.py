@@ -1,31 +1,31 @@
-"""Loads the offers that a batch of events needs, and replays the events over them."""
+"""Loads the offers of the wines that we look at, and the past of those that may be news."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
+from datetime import datetime, timedelta
 
-from django.db.backends.utils import CursorWrapper
-from django.utils import timezone
-
-from alerts.cover.searches import CURRENCIES
-from alerts.decide.batch_offers import BatchOffers
-from alerts.decide.context import MatchingContext
-from alerts.decide.inputs import WineCause
-from alerts.decide.last_prices import LAST_PRICES, fetch_last_prices
-from alerts.decide.replay import Event, Look, Offers, make_offer, replay
+from alerts.decide.looks import Look, OfferEvent, read_offer_event
+from alerts.decide.market import Market, StoredOffer, Viewpoint
+from jobs.errors import PermanentError
 from jobs.lib.database import by_index, pipelined, run
+from jobs.queue.message_log import find_messages
 from pricing.constants import PRICE_CURRENCY
-from pricing.events import AFTER_LAPSE_ATTRIBUTE, lapse_time
-from pricing.offers.arrivals import load_arrivals
+from pricing.currencies.display_currency import latest_converter
+from pricing.currencies.exchange_rates import find_rates
+from pricing.history.past_prices import USUAL_PERIOD
+from pricing.history.recent_prices import load_histories
+from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
-from pricing.shopper import CONDITIONS, OfferConditions, OfferKey
-from pricing.times import WEEK
+from pricing.shopper import CONDITIONS, OfferConditions
 
-# The columns after the conditions are the arguments of `make_offer`.
+# The last columns are those of StoredOffer.
 OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)},
-       price_usd, coalesce(withdrawn_at, occurred_at), event_id, withdrawn_at IS NOT NULL, native_price, native_currency
+       coalesce(native_price, price_usd), coalesce(nullif(native_currency, ''), '{PRICE_CURRENCY}'),
+       occurred_at, offer.updated_at, event_id, withdrawn_at, coalesce(withdrawn_at = lapsed_at, false)
 FROM {SHOP_OFFERS} offer WHERE wine_id = ANY(%(wines)s)
 """  # noqa: S608  (constants)
 # Which events have decisions already: hardly ever one, after a redrive that the ledger no longer knows. Goes by the
@@ -37,58 +37,48 @@ SELECT event.id FROM unnest(%(events)s::text[]) AS event (id) CROSS JOIN LATERAL
 """
 
 
-def load_context(
-    events: Sequence[Event],
-    other_wines: Iterable[Iterable[str]],
-    attributes: Mapping[str, Mapping[str, str]],
-    *,
-    in_order: bool,
-) -> MatchingContext:
-    """Loads the events' wines and the other wines of their alerts. `attributes` are by event.
-
-    Only alert-matching has a wine's events `in_order`, and continues from the prices that it has processed. Others
-    begin with the offers as they are now.
-    """
-    wine_ids = list({event.wine_id for event in events}.union(*other_wines))
+def drop_decided(looks: Sequence[Look]) -> list[Look]:
+    """Returns the looks whose events have no decisions yet: 1 query."""
     with pipelined(), by_index():
-        currencies = run(CURRENCIES, [])
-        offers = run(OFFERS, {"wines": wine_ids})
-        last_prices = run(LAST_PRICES, {"wines": wine_ids if in_order else []})
-        decided = run(DECIDED_EVENTS, {"events": [event.event_id for event in events]})
-    current, conditions = _fetch_offers(offers)
-    after_lapse = {event_id for event_id, of_event in attributes.items() if AFTER_LAPSE_ATTRIBUTE in of_event}
-    replayed, offers_after = replay(
-        events, last_prices=fetch_last_prices(last_prices), current=current, after_lapse=after_lapse
-    )
-    arrivals = load_arrivals(wine_ids, since=timezone.now() - WEEK)
-    for each in replayed:
-        each.lapse_time = lapse_time(attributes.get(each.event.event_id, {}))
-        each.is_arrival = (each.event.wine_id, each.key) in arrivals
-    return MatchingContext(
-        events=replayed,
-        offers=BatchOffers(current, conditions, arrivals),
-        last_prices=offers_after,
-        currencies=[PRICE_CURRENCY, *(currency for (currency,) in currencies.fetchall())],
-        decided_events=[event_id for (event_id,) in decided.fetchall()],
-    )
+        decided = run(DECIDED_EVENTS, {"events": [look.event_id for look in looks]})
+    decided_ids = {event_id for (event_id,) in decided.fetchall()}
+    return [look for look in looks if look.event_id not in decided_ids]
 
 
-def load_current(wine_ids: Iterable[str]) -> MatchingContext:
-    """Returns a context whose only event looks at these wines as they are now, even if matching is behind: 1 query."""
+def load_market(wine_ids: Iterable[str], looks: Sequence[Look] = (), *, now: datetime) -> Market:
+    """Loads the offers of these wines: 1 query."""
     with pipelined(), by_index():
-        offers = run(OFFERS, {"wines": list(wine_ids)})
-    current, conditions = _fetch_offers(offers)
-    replayed, _ = replay([Look("", WineCause.RECHECK)], last_prices={}, current=current)
-    return MatchingContext(replayed, BatchOffers(current, conditions), last_prices=current)
+        rows = run(OFFERS, {"wines": list(wine_ids)})
+    offers = defaultdict(list)
+    for wine_id, *values in rows.fetchall():
+        conditions = OfferConditions(**dict(zip(CONDITIONS, values, strict=False)))
+        amount, currency, *state = values[len(CONDITIONS) :]
+        offers[wine_id].append(StoredOffer(wine_id, conditions, CurrencyAmount(amount, currency), *state))
+    return Market(dict(offers), looks, converter=latest_converter(), find_rates=find_rates, now=now)
 
 
-def _fetch_offers(cursor: CursorWrapper) -> tuple[dict[str, Offers], dict[tuple[str, OfferKey], OfferConditions]]:
-    """Returns the offers by wine, and their conditions."""
-    offers: dict[str, Offers] = defaultdict(dict)
-    conditions = {}
-    for wine_id, *values in cursor.fetchall():
-        of_conditions, of_state = values[: len(CONDITIONS)], values[len(CONDITIONS) :]
-        offer = OfferConditions(**dict(zip(CONDITIONS, of_conditions, strict=True)))
-        conditions[wine_id, offer.key] = offer
-        offers[wine_id][offer.key] = make_offer(*of_state)
-    return offers, conditions
+def load_past(market: Market, viewpoints: Collection[Viewpoint]) -> None:
+    """Adds the history of these wines, and the event that has set each best price: at most 2 queries."""
+    if not viewpoints:
+        return
+    best_offers = (market.describe(viewpoint).best for viewpoint in viewpoints)
+    event_ids = {offer.event_id for offer in best_offers if offer} - market.price_events.keys()
+    period = max(USUAL_PERIOD, *(_period_of_low(market, viewpoint) for viewpoint in viewpoints))
+    wine_ids = {wine_id for viewpoint in viewpoints for wine_id in viewpoint.wine_ids}
+    histories = load_histories(wine_ids, since=market.now - period)
+    market.add_past({wine_id: histories.get(wine_id, ()) for wine_id in wine_ids}, _load_events(event_ids))
+
+
+def _period_of_low(market: Market, viewpoint: Viewpoint) -> timedelta:
+    best = market.describe(viewpoint).best
+    if best is None or viewpoint.low_days is None:
+        return timedelta(0)
+    return market.now - best.occurred_at + timedelta(days=viewpoint.low_days)
+
+
+def _load_events(event_ids: Collection[str]) -> list[OfferEvent]:
+    events = []
+    for message in find_messages(event_ids) if event_ids else ():
+        with suppress(PermanentError):  # it is a dead letter, and says nothing about its offer
+            events.append(read_offer_event(message))
+    return events

@@ -1,4 +1,4 @@
-"""Compares prices with the lowest ones before them.
+"""Says whether a price is below all earlier ones. Pure.
 
 An earlier price in the same currency is compared as the merchant stated it. A price is below one in another currency
 only if it is so by today's rate and by the rate of that day, so that no rate makes a low.
@@ -6,160 +6,58 @@ only if it is so by today's rate and by the rate of that day, so that no rate ma
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
-from datetime import UTC, date, datetime, timedelta
-from decimal import Decimal
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import UTC, date, timedelta
 
-from alerts.offer_facts import LowRank
-from jobs.lib.database import fetch_tuples
-from jobs.messages import dumps
-from pricing.currencies.exchange_rates import find_rates
-from pricing.money.conversion import Converter, CurrencyAmount, stated_price
+from alerts.decide.inputs import OfferNow, PriceOrigin
+from pricing.history.past_prices import PastPrices
+from pricing.money.conversion import Converter, CurrencyAmount, original_of
 from pricing.money.rates import Rate
-from pricing.offers.price_steps import ObservedPrice
-from pricing.shopper import OfferKey
+from pricing.offers.price_steps import PriceStep
+from pricing.times import ALWAYS
 
-# The lowest price of each offer in each of its currencies, within a period or still valid when it began, and the time
-# of its first one.
-LOWEST_PRICES = """
-SELECT query.n, lowest.* FROM jsonb_to_recordset(%s::jsonb) AS query (
-    n int, wine_id text, since timestamptz, until timestamptz, event_id text)
-CROSS JOIN LATERAL (
-    SELECT DISTINCT ON (merchant_id, terms, currency) min(observed_at) OVER (PARTITION BY merchant_id, terms),
-           observed_at, merchant_id, price_usd, native_price, currency, terms
-    FROM (
-        SELECT observed_at, merchant_id, price_usd, native_price, coalesce(native_currency, '') AS currency, terms
-        FROM pricing_pricehistory
-        WHERE wine_id = query.wine_id AND NOT late AND event_id <> query.event_id
-          AND observed_at BETWEEN coalesce(query.since, '-infinity') AND coalesce(query.until, 'infinity')
-        UNION ALL
-        SELECT * FROM (
-            SELECT DISTINCT ON (merchant_id, terms)
-                   query.since, merchant_id, price_usd, native_price, coalesce(native_currency, ''), terms
-            FROM pricing_pricehistory WHERE wine_id = query.wine_id AND NOT late AND observed_at < query.since
-            ORDER BY merchant_id, terms, observed_at DESC, id DESC
-        ) first
-        WHERE (SELECT change.price_usd IS NOT NULL FROM pricing_availability change
-               WHERE change.wine_id = query.wine_id AND change.observed_at < query.since
-                 AND (change.merchant_id, change.terms) = (first.merchant_id, first.terms)
-               ORDER BY change.observed_at DESC, change.id DESC LIMIT 1) IS NOT FALSE
-    ) prices ORDER BY merchant_id, terms, currency, coalesce(native_price, price_usd), price_usd
-) lowest
-"""
+FindRates = Callable[[Iterable[tuple[str, date]]], Mapping[tuple[str, date], Rate]]
 
 
-class LowestPriceQuery(NamedTuple):
-    """Asks for a wine's lowest prices in a period, without that of one event."""
-
-    wine_id: str
-    since: datetime | None
-    until: datetime | None
-    event_id: str
-
-
-@dataclass(frozen=True, eq=False)
-class LowQuestion:
-    """Asks whether the price of an event is a low among the offers of these wines that `count`.
-
-    `processed` are earlier prices that count, with their times. The history may not have them yet. A price that
-    `is_current` is compared with those since it began too.
-    """
-
-    stated: CurrencyAmount
-    at: datetime
-    event_id: str
-    wine_ids: Sequence[str]
-    counts: Callable[[str, OfferKey], bool]
-    processed: Sequence[tuple[datetime, CurrencyAmount]]
-    is_current: bool = False
-
-    def since(self, days: int | None) -> datetime | None:
-        return None if days is None else self.at - timedelta(days=days)
-
-    def queries(self, days: int | None) -> list[LowestPriceQuery]:
-        until = None if self.is_current else self.at
-        return [LowestPriceQuery(wine_id, self.since(days), until, self.event_id) for wine_id in self.wine_ids]
+def is_new_low(
+    offer: OfferNow,
+    pasts: Mapping[str, PastPrices],
+    recent: Sequence[CurrencyAmount],
+    days: int | None,
+    converter: Converter,
+    find_rates: FindRates,
+) -> bool:
+    """Compares with the `days` before the price, or with all time. `recent` are prices that the `pasts` may lack."""
+    is_back_unchanged = offer.origin is PriceOrigin.RETURN and not offer.lapsed_at and not offer.old_price
+    if is_back_unchanged or offer.origin is PriceOrigin.CORRECTION:
+        return False
+    since = ALWAYS if days is None else offer.occurred_at - timedelta(days=days)
+    own = pasts[offer.wine_id].steps_after(since)
+    if own and (own[-1].merchant_id, own[-1].terms) == offer.key and own[-1].price == offer.price:
+        own.pop()
+    others = [step for wine_id, past in pasts.items() if wine_id != offer.wine_id for step in past.steps_after(since)]
+    stated = original_of(offer.price, offer.currency)
+    steps = [(step, original_of(step.price, offer.currency)) for step in (*own, *others)]
+    earlier = [price for _, price in steps]
+    if offer.old_price:
+        earlier.append(original_of(offer.old_price, offer.currency))
+    if not earlier or any(converter.convert(price, stated.currency) <= stated.amount for price in (*earlier, *recent)):
+        return False
+    return _is_lower_on_their_days(stated, steps, find_rates)
 
 
-class Lows:
-    """Answers questions about the last `days`, or about all time. Load them first."""
-
-    def __init__(self, converter: Converter) -> None:
-        self._converter = converter
-        self._lowest: dict[LowestPriceQuery, list[ObservedPrice]] = {}
-        self._first_seen: dict[tuple[LowestPriceQuery, OfferKey], datetime] = {}
-        self._rates: dict[tuple[str, date], Rate] = {}
-
-    def load(self, questions: Iterable[tuple[LowQuestion, int | None]]) -> None:
-        """Makes 1 query for new questions, and another if a price has to be compared with one in another currency."""
-        questions = list(questions)
-        queries = list({query for question, days in questions for query in question.queries(days)} - set(self._lowest))
-        if queries:
-            found = defaultdict(list)
-            for n, first_seen, *row in fetch_tuples(
-                LOWEST_PRICES, [dumps([{"n": n, **q._asdict()} for n, q in enumerate(queries)])]
-            ):
-                lowest = ObservedPrice(*row)
-                found[n].append(lowest)
-                self._first_seen[queries[n], lowest.key] = first_seen
-            self._lowest |= {query: found[n] for n, query in enumerate(queries)}
-        wanted = {
-            _rate_key(question, earlier)
-            for question, days in questions
-            for earlier in self._in_other_currencies(question, days)
-        } - self._rates.keys()
-        if wanted:
-            self._rates |= find_rates(wanted)
-
-    def rank(self, question: LowQuestion, days: int | None) -> LowRank:
-        amount, currency = question.stated
-        since = question.since(days)
-        processed = [price for at, price in question.processed if since is None or at >= since]
-        earlier = [*processed, *map(stated_price, self._history(question, days))]
-        lowest = min((self._converter.convert(price, currency) for price in earlier), default=None)
-        if lowest is None:
-            return LowRank.UNKNOWN
-        if amount > lowest:
-            return LowRank.HIGHER
-        for other in self._in_other_currencies(question, days):
-            dollars_then: Decimal | None = self._rates[_rate_key(question, other)].to_usd(amount)
-            if dollars_then is None or other.price_usd is None or dollars_then >= other.price_usd:
-                return LowRank.UNKNOWN
-        return LowRank.LOWER if amount < lowest else LowRank.SAME
-
-    def recorded_days(self, question: LowQuestion) -> int:
-        """Returns for how many whole days before the question's price we have prices that count."""
-        times = [at for at, _ in question.processed]
-        for query in question.queries(None):
-            counted = (price.key for price in self._lowest[query] if question.counts(query.wine_id, price.key))
-            times += [self._first_seen[query, key] for key in counted]
-        return (question.at - min([question.at, *times])).days
-
-    def offers_seen_before(self, question: LowQuestion, days: int | None) -> list[tuple[str, OfferKey]]:
-        """Returns the wines and offers that count, and had a price before that of the question."""
-        return [
-            (query.wine_id, price.key)
-            for query in question.queries(days)
-            for price in self._lowest[query]
-            if question.counts(query.wine_id, price.key) and self._first_seen[query, price.key] < question.at
-        ]
-
-    def _history(self, question: LowQuestion, days: int | None) -> list[ObservedPrice]:
-        return [
-            price
-            for query in question.queries(days)
-            for price in self._lowest[query]
-            if question.counts(query.wine_id, price.key)
-        ]
-
-    def _in_other_currencies(self, question: LowQuestion, days: int | None) -> list[ObservedPrice]:
-        return [
-            each for each in self._history(question, days) if stated_price(each).currency != question.stated.currency
-        ]
-
-
-def _rate_key(question: LowQuestion, earlier: ObservedPrice) -> tuple[str, date]:
-    return question.stated.currency, earlier.at.astimezone(UTC).date()
+def _is_lower_on_their_days(
+    stated: CurrencyAmount, steps: Sequence[tuple[PriceStep, CurrencyAmount]], find_rates: FindRates
+) -> bool:
+    foreign = [(step.at.astimezone(UTC).date(), price) for step, price in steps if price.currency != stated.currency]
+    if not foreign:
+        return True
+    rates = find_rates({(currency, day) for day, price in foreign for currency in (price.currency, stated.currency)})
+    for day, price in foreign:
+        ours, theirs = (
+            rates[stated.currency, day].to_usd(stated.amount),
+            rates[price.currency, day].to_usd(price.amount),
+        )
+        if ours is None or theirs is None or ours >= theirs:
+            return False
+    return True

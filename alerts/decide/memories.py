@@ -12,7 +12,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from alerts.decide.candidates import sql_array
-from alerts.decide.inputs import WineMemory
+from alerts.decide.inputs import AlertKind, AlertTerms, WineMemory
 from jobs.lib.database import run
 from jobs.messages import dumps
 from pricing.money.conversion import Converter, CurrencyAmount, original_of
@@ -21,7 +21,7 @@ MatchKey = tuple[int, str]  # the IDs of alert and wine
 
 
 class StoredMemory(NamedTuple):
-    """The columns of a memory. `highest_price` is None while it is the price of the last email."""
+    """The columns of a memory. `highest_price` has the noted price."""
 
     state: str
     price: Decimal | None = None
@@ -35,29 +35,31 @@ class StoredMemory(NamedTuple):
     @classmethod
     def of(cls, memory: WineMemory, currency: str) -> StoredMemory:
         emailed = original_of(memory.emailed_price, currency) if memory.emailed_price else None
-        highest = original_of(memory.highest, currency) if memory.highest else None
-        if highest == emailed:
-            highest = None
+        noted = original_of(memory.noted_price, currency) if memory.noted_price else None
         return cls(
             state="fired" if memory.is_met else "armed",
             price=emailed.amount if emailed else None,
             currency=emailed.currency if emailed else "",
             last_notified_at=memory.emailed_at,
-            highest_price=highest.amount if highest else None,
-            highest_currency=highest.currency if highest else "",
+            highest_price=noted.amount if noted else None,
+            highest_currency=noted.currency if noted else "",
             recheck_at=memory.recheck_at,
             known_offer_id=memory.offer_id,
         )
 
-    def convert(self, converter: Converter, currency: str) -> WineMemory:
-        highest = emailed = self.price and converter.convert(CurrencyAmount(self.price, self.currency), currency)
+    def convert(self, converter: Converter, alert: AlertTerms) -> WineMemory:
+        emailed = noted = None
+        if self.price:
+            emailed = converter.convert(CurrencyAmount(self.price, self.currency), alert.currency)
         if self.highest_price:
-            highest = converter.convert(CurrencyAmount(self.highest_price, self.highest_currency), currency)
+            noted = converter.convert(CurrencyAmount(self.highest_price, self.highest_currency), alert.currency)
+        # Some rows are fired although the email about a return, or about coming down to the price, still waits.
+        is_unsent = self.recheck_at and (alert.kind is AlertKind.BACK or (noted and not alert.accepts(noted)))
         return WineMemory(
-            is_met=self.state == "fired",
-            highest=highest,
+            is_met=self.state == "fired" and not is_unsent,
             emailed_price=emailed,
             emailed_at=self.last_notified_at,
+            noted_price=noted,
             recheck_at=self.recheck_at,
             offer_id=self.known_offer_id,
             is_new=self is NOTHING_STORED,
@@ -99,11 +101,11 @@ WHERE alert_id = watched.alert AND wine_id <> ALL(watched.wines)
 KEEPS_STATE = "alert.state = 'paused' OR alert.state = 'pending' AND alert.id <> ALL(%(checked)s::bigint[])"
 SAVE_OWN = f"""
 UPDATE alerts_alert alert SET state = CASE WHEN {KEEPS_STATE} THEN alert.state ELSE changed.state END,
-    snoozed_until_rise = snoozed_until_rise AND changed.state = 'fired' AND NOT changed.has_risen,
+    snoozed_until_rise = snoozed_until_rise AND changed.state = 'fired',
     last_notified_price = changed.price, last_notified_at = changed.last_notified_at,
     highest_price = changed.highest_price, highest_currency = changed.highest_currency,
     recheck_at = changed.recheck_at, known_offer_id = changed.known_offer_id
-FROM jsonb_to_recordset(%(changed)s::jsonb) AS changed (alerts bigint[], has_risen boolean, {TYPED_COLUMNS}),
+FROM jsonb_to_recordset(%(changed)s::jsonb) AS changed (alerts bigint[], {TYPED_COLUMNS}),
     unnest(changed.alerts) AS each (id)
 WHERE alert.id = each.id
 """  # noqa: S608
@@ -162,13 +164,12 @@ class MemoryWriter:
     def __init__(self, now: datetime) -> None:
         self.checked: set[int] = set()
         self._now = now
-        self._own: dict[tuple[StoredMemory, Decimal | None, bool], list[int]] = defaultdict(list)
+        self._own: dict[tuple[StoredMemory, Decimal | None], list[int]] = defaultdict(list)
         self._matches: dict[tuple[StoredMemory, str], list[int]] = defaultdict(list)
         self._lowest_emailed: dict[int, Decimal | None] = {}  # by alert with matches
 
-    def add_own(self, alert_ids: list[int], memory: WineMemory, currency: str, *, has_risen: bool = False) -> None:
-        """`has_risen` ends a snooze until a rise, even if the alert is met again."""
-        self._own[StoredMemory.of(memory, currency), memory.emailed_price, has_risen] += alert_ids
+    def add_own(self, alert_ids: list[int], memory: WineMemory, currency: str) -> None:
+        self._own[StoredMemory.of(memory, currency), memory.emailed_price] += alert_ids
 
     def add_match(self, alert_ids: list[int], wine_id: str, memory: WineMemory, currency: str) -> None:
         self._matches[StoredMemory.of(memory, currency), wine_id] += alert_ids
@@ -195,8 +196,8 @@ class MemoryWriter:
     def _own_rows(self) -> list[dict[str, Any]]:
         """An alert's own row has the price in its currency. Its notification has the shop's."""
         return [
-            {**stored._asdict(), "price": price, "has_risen": has_risen, "alerts": alert_ids}
-            for (stored, price, has_risen), alert_ids in self._own.items()
+            {**stored._asdict(), "price": price, "alerts": alert_ids}
+            for (stored, price), alert_ids in self._own.items()
         ]
 
     def _match_rows(self) -> list[dict[str, Any]]:

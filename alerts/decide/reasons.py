@@ -1,22 +1,25 @@
 """Words the reason of each decision for the alert's owner: a sentence, or what emails say about the price. Pure.
 
-Reasons speak of alerts and not of emails, which may still wait for the provider.
+Reasons speak of alerts and not of emails, which may still wait for the provider. Those in emails name no earlier price,
+which may have been that of another shop.
 """
 
 from __future__ import annotations
 
-from datetime import datetime
 from decimal import Decimal
 
-from alerts.decide.inputs import AlertKind, AlertTerms, RepeatRules, WineCause, WineMemory, WineSituation
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, RepeatRules, WineMemory, WineNow
 from alerts.wording import format_days, format_percent
 from pricing.money.amounts import format_price
+from pricing.money.conversion import Converted
 
-SUPERSEDED = "A newer price arrived in the meantime."
 ONLY_EXCHANGE_RATE = "The shop didn’t lower its price. It is only lower because of the exchange rate."
+ONLY_FOUND = "No shop lowered its price. We have only just found this offer."
 NO_OFFER_COUNTS = "The wine is in stock, but no offer counts for this alert."
 LAPSED = "We can no longer confirm the shop’s price."
 CONFIRMED_AGAIN = "The shop’s price is confirmed again."
+SNOOZED = "Snoozed."
+SNOOZED_UNTIL_RISE = "Snoozed until the price goes up."
 BACK_AGAIN = "Back in stock, soon after your last alert. We’ll check again later."
 IN_STOCK_ALREADY = "In stock now. We’ll email you when it sells out and comes back."
 PRICE_NOTED = "In stock now. We’ll email you when the price drops."
@@ -28,7 +31,7 @@ NOT_MET = {
 }
 
 
-def newly_met(alert: AlertTerms, price: Decimal, wine: WineSituation) -> str:
+def newly_met(alert: AlertTerms, offer: OfferNow) -> str:
     match alert.kind:
         case AlertKind.BACK:
             return "back in stock"
@@ -39,59 +42,70 @@ def newly_met(alert: AlertTerms, price: Decimal, wine: WineSituation) -> str:
         case AlertKind.LOW:  # “seen”, since we may have watched the wine for less than the alert's period
             period = "" if alert.low_days is None else f" in {format_days(alert.low_days)}"
             return f"the lowest price we’ve seen{period}"
-    reason = "at your price" if price == alert.target else "below your price"
-    return f"back in stock {reason}" if wine.is_same_return else reason
+    reason = "at your price" if offer.price == alert.target else "below your price"
+    return f"back in stock {reason}" if _is_back_unchanged(offer) else reason
 
 
-def dropped(alert: AlertTerms, memory: WineMemory, price: Decimal, rules: RepeatRules) -> str:
-    assert memory.highest is not None
-    highest = format_price(memory.highest, alert.currency)
-    if memory.highest == memory.emailed_price and alert.kind is not AlertKind.ANY:
-        return f"down another {format_percent(rules.further_fall * 100)} or more from {highest}"
-    return f"down {_fall(memory.highest, price)} from {highest}"
+def dropped(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules) -> str:
+    usual, known = wine.usual_price, memory.known_price
+    if usual and alert.follows_best_price and rules.is_drop(offer.price, usual):
+        return f"{_fall(usual, offer.price)} below its usual price"
+    assert known is not None
+    fall = _fall(known, offer.price)
+    return f"down {fall} since your last alert" if known == memory.emailed_price else f"down {fall}"
 
 
-def not_dropped(alert: AlertTerms, memory: WineMemory, price: Decimal, wine: WineSituation) -> str:
-    """Returns "" if there was no email to compare with."""
-    if wine.lapsed_price is not None and price >= wine.lapsed_price:
+def no_news(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules) -> str:
+    """Says why a price that meets the alert is no news. Returns "" where nobody would ask."""
+    price, known, usual = offer.price, memory.known_price, wine.usual_price
+    is_cut = offer.old_price is not None and price < offer.old_price
+    if offer.lapsed_at and not is_cut:
         return CONFIRMED_AGAIN
-    if memory.emailed_price is None or memory.emailed_at is None:
-        return PRICE_NOTED if wine.cause is WineCause.CHECK else ""
-    last = f"{format_price(memory.emailed_price, alert.currency)}, the price of your last alert."
-    if price < memory.emailed_price:
-        return f"Only {_fall(memory.emailed_price, price)} less than {last}"
-    return f"Back in stock at {last}" if wine.is_same_return and price == memory.emailed_price else f"Not below {last}"
+    if alert.kind is AlertKind.BACK:
+        return IN_STOCK_ALREADY
+    if known is None or rules.is_drop(price, known):
+        return ONLY_EXCHANGE_RATE if isinstance(price, Converted) or isinstance(known, Converted) else ""
+    if is_cut and usual and alert.follows_best_price and not rules.is_drop(price, usual):
+        step = format_percent(rules.further_fall * 100)
+        return f"Not {step} below its usual price of {format_price(usual, alert.currency)}."
+    if known != memory.emailed_price and not is_cut:
+        return PRICE_NOTED if offer.is_lowered else ""
+    which = "the price of your last alert" if known == memory.emailed_price else "the price that we compare with"
+    compared = f"{format_price(known, alert.currency)}, {which}."
+    if price < known:
+        return f"Only {_fall(known, price)} less than {compared}"
+    return f"Back in stock at {compared}" if _is_back_unchanged(offer) and price == known else f"Not below {compared}"
 
 
-def too_soon(alert: AlertTerms, emailed_price: Decimal, *, is_checked_again: bool) -> str:
-    reason = f"Soon after your last alert, at {format_price(emailed_price, alert.currency)}."
-    return f"{reason} We’ll check again a week after that alert." if is_checked_again else reason
+def too_soon(alert: AlertTerms, memory: WineMemory) -> str:
+    if alert.kind is AlertKind.BACK or memory.emailed_price is None:
+        return BACK_AGAIN
+    emailed_price = format_price(memory.emailed_price, alert.currency)
+    when = "a week after that alert" if memory.is_met else "later"
+    return f"Soon after your last alert, at {emailed_price}. We’ll check again {when}."
 
 
-def not_met_yet(alert: AlertTerms, wine: WineSituation) -> str:
-    if wine.best_price is not None:
+def not_met_yet(alert: AlertTerms, wine: WineNow) -> str:
+    if wine.best is not None:
         return NOT_MET[alert.kind]
     return NO_OFFER_COUNTS if wine.has_other_offers else "Out of stock right now."
 
 
-def no_longer_met(alert: AlertTerms, wine: WineSituation) -> str:
-    if wine.cause is WineCause.LAPSE:
+def no_longer_met(alert: AlertTerms, wine: WineNow) -> str:
+    if alert.accepts(wine.lapsed_price) and not wine.has_sold_out:
         return LAPSED
-    if wine.cause is not WineCause.SOLD_OUT and wine.best_price is not None:
-        is_too_cheap = alert.floor is not None and wine.best_price < alert.floor
+    if wine.best is not None and not wine.has_sold_out:
+        is_too_cheap = alert.floor is not None and wine.best.price < alert.floor
         return NOT_MET[AlertKind.ANY] if is_too_cheap else "The price went back up."
     if alert.target is not None:
         return "No longer available at your price."
-    if wine.best_price is not None:
+    if wine.best is not None:
         return "No longer available at that price."
     return NO_OFFER_COUNTS if wine.has_other_offers else "Out of stock."
 
 
-def snoozed(alert: AlertTerms, now: datetime) -> str:
-    """Returns "" if the alert is not snoozed."""
-    if alert.snoozed_until_rise:
-        return "Snoozed until the price goes up."
-    return "Snoozed." if alert.snoozed_until is not None and alert.snoozed_until > now else ""
+def _is_back_unchanged(offer: OfferNow) -> bool:
+    return offer.origin is PriceOrigin.RETURN and offer.old_price is None
 
 
 def _fall(before: Decimal, price: Decimal) -> str:

@@ -1,32 +1,28 @@
 """Decides whether the owner of an alert hears of a wine. Pure, and the same for a bottle, a vintage and a search.
 
-Within the alert's price, if it has one, a wine is news when it arrives or comes down to that price, when its best price
-has dropped from the highest since the last email, and when it returns after a long absence. “New low” and “back in
-stock” differ in what meets them.
+1. A wine is news when it comes down to the alert's price, arrives, or is back after a long absence.
+2. Within that price, it is also news when it is on sale: a drop below its usual price. Each sale is news once.
+3. A drop from the last email, or before that from the price when the alert began, is sent at once. Other news waits
+   until the last email is some hours old, and a sale until it is a week old.
 
-News is not sent if a newer price has replaced it, if only an exchange rate has caused it, or during a snooze. It then
-stays news for the next event or check. A price that is hardly below the last email is held back for a while.
+“New low” and “back in stock” differ in what meets them, and know no sales. The rule compares the wine as it is now with
+what the alert remembers, and does not know why it is called. So a second call finds no news, and news that waits is
+found again if it still stands.
 """
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from decimal import Decimal
-from enum import StrEnum
+from enum import StrEnum, auto
 from typing import NamedTuple
 
 from alerts.decide import reasons
-from alerts.decide.inputs import (
-    AlertKind,
-    AlertTerms,
-    OfferAfterEvent,
-    RepeatRules,
-    WineCause,
-    WineMemory,
-    WineSituation,
-)
-from alerts.decide.remembering import remember
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, RepeatRules, WineMemory, WineNow
 from pricing.money.conversion import Converted
+from pricing.times import ALWAYS, WEEK
+
+INSTANT = timedelta(microseconds=1)
 
 
 class DecisionOutcome(StrEnum):
@@ -37,8 +33,13 @@ class DecisionOutcome(StrEnum):
     ARMED = "armed"
 
 
+class News(StrEnum):
+    MET = auto()  # it has come down to the price, arrived or returned
+    DROP = auto()  # from the price that the owner knows, or from the usual one
+
+
 class AlertDecision(NamedTuple):
-    """The new memory, and with a reason an entry for the history. `if_unsent` is the memory without the email."""
+    """The new memory, and the reason for the alert's history. `if_unsent` is the memory without the email."""
 
     memory: WineMemory
     reason: str = ""
@@ -46,161 +47,176 @@ class AlertDecision(NamedTuple):
     if_unsent: WineMemory | None = None
 
 
-def decide(
-    alert: AlertTerms, memory: WineMemory, wine: WineSituation, *, now: datetime, rules: RepeatRules
-) -> AlertDecision:
-    if _knows_already(memory, wine):
-        return AlertDecision(memory)
+def decide(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetime, rules: RepeatRules) -> AlertDecision:
     was_met = memory.is_met
-    memory = remember(alert, memory, wine, rules)
-    if not _meets(alert, memory, wine):
-        recheck_at = now + rules.between_repeats if _waits_through_lapse(alert, memory, wine) else None
-        return _decide_not_met(alert, memory._replace(recheck_at=recheck_at), wine, was_met=was_met)
-    offer = wine.offer
-    if offer is None or not alert.accepts(offer.price):
-        return AlertDecision(memory)
-    if alert.kind is AlertKind.BACK:
-        return _decide_in_stock(alert, memory, wine, offer, now, rules, was_met=was_met)
-    decision = _decide_on_price(alert, memory, wine, offer, now, rules)
-    return decision._replace(memory=_note_offer(alert, decision.memory, offer))
+    if memory.is_new:
+        memory = _begin_to_watch(alert, memory, wine, now)
+    offer = wine.best
+    if offer is None or not _meets(alert, memory, wine, offer):
+        reason = reasons.no_longer_met(alert, wine) if was_met else reasons.not_met_yet(alert, wine)
+        return AlertDecision(_remember_unmet(alert, memory, wine, now), reason, DecisionOutcome.ARMED)
 
-
-def _note_offer(alert: AlertTerms, memory: WineMemory, offer: OfferAfterEvent) -> WineMemory:
-    """Notes an offer that meets the target again without an email. Otherwise a check would take it for news."""
-    is_met_again = alert.target and memory.is_met and memory.emailed_price and not memory.offer_id
-    return memory._replace(offer_id=offer.event_id) if is_met_again else memory
-
-
-def _knows_already(memory: WineMemory, wine: WineSituation) -> bool:
-    """Returns whether the memory is ahead of this event, or of a wine that the alert has watched before."""
-    is_ahead = bool(memory.offer_id) and memory.offer_id == wine.upcoming_offer_id
-    return is_ahead or (wine.cause is WineCause.COVERED and not memory.is_new)
-
-
-def _meets(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
-    if wine.best_price is None:
-        return False
-    if alert.kind is not AlertKind.LOW:
-        return alert.accepts(wine.best_price)
-    if memory.is_met and memory.emailed_price is not None:
-        return wine.best_price <= memory.emailed_price
-    return wine.offer is not None and wine.offer.is_new_low
-
-
-def _waits_through_lapse(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
-    """What was held back stays news while we cannot read its shop. It is over when the wine sells out."""
-    if wine.best_price is not None and wine.cause is not WineCause.LAPSE:
-        return False
-    is_held_back = memory.recheck_at is not None if alert.kind is AlertKind.BACK else memory.has_unsent_news
-    has_sold_out = wine.cause is WineCause.SOLD_OUT and wine.absence is None
-    return is_held_back and not has_sold_out and wine.cause is not WineCause.CORRECTION
-
-
-def _decide_not_met(alert: AlertTerms, memory: WineMemory, wine: WineSituation, *, was_met: bool) -> AlertDecision:
-    memory = memory._replace(is_met=False, offer_id="" if was_met else memory.offer_id)
-    if wine.cause is WineCause.CHECK:
-        return AlertDecision(memory, reasons.not_met_yet(alert, wine), DecisionOutcome.ARMED)
-    return AlertDecision(memory, reasons.no_longer_met(alert, wine) if was_met else "", DecisionOutcome.ARMED)
-
-
-def _decide_on_price(
-    alert: AlertTerms,
-    memory: WineMemory,
-    wine: WineSituation,
-    offer: OfferAfterEvent,
-    now: datetime,
-    rules: RepeatRules,
-) -> AlertDecision:
-    level = alert.target  # the highest price that is news. None: any
-    if memory.is_met and memory.highest is not None:
-        level = rules.drop_level(memory.highest)
-    is_lowered = wine.lowered_to is not None and alert.accepts(wine.lowered_to) and _reaches(wine.lowered_to, level)
-    if not wine.is_about_best and not is_lowered:
-        return AlertDecision(memory)
-    if not _reaches(offer.price, level):
-        return AlertDecision(memory._replace(recheck_at=None), reasons.not_dropped(alert, memory, offer.price, wine))
-
-    depends_on_rate = _depends_on_rate(alert, memory, offer)
-    if _is_superseded(offer, level, depends_on_rate=depends_on_rate):
-        return AlertDecision(memory, reasons.SUPERSEDED)
-    if depends_on_rate and not is_lowered:
+    news = _find_news(alert, memory, wine, offer, rules)
+    if news is not News.MET:
+        memory = _remember_met(memory, offer)
+    if news is None:
+        return AlertDecision(memory._replace(recheck_at=None), reasons.no_news(alert, memory, wine, offer, rules))
+    if news is News.MET and _is_only_exchange_rate(alert, memory, wine, offer):
         return AlertDecision(memory, reasons.ONLY_EXCHANGE_RATE)
-    if snoozed := reasons.snoozed(alert, now):
-        if alert.follows_best_price and not memory.is_met:
-            memory = memory._replace(recheck_at=alert.snoozed_until)
-        return AlertDecision(memory, snoozed)
-    if held_back := _hold_back(alert, memory, wine, offer.price, now, rules):
-        return held_back
-    if memory.is_met:
-        return _email(memory, offer, reasons.dropped(alert, memory, offer.price, rules), now)
-    return _email(memory, offer, reasons.newly_met(alert, offer.price, wine), now)
+    if _is_only_found(alert, memory, offer, news):
+        noted_price = min(price for price in (offer.price, memory.known_price) if price and alert.accepts(price))
+        return AlertDecision(_remember_met(memory, offer)._replace(noted_price=noted_price), reasons.ONLY_FOUND)
 
+    if alert.snoozed_until_rise:
+        return AlertDecision(memory, reasons.SNOOZED_UNTIL_RISE)
+    if alert.snoozed_until is not None and now < alert.snoozed_until:
+        return AlertDecision(memory._replace(recheck_at=alert.snoozed_until), reasons.SNOOZED)
+    if now < (due_at := _end_of_wait(alert, memory, offer, news, rules)):
+        return AlertDecision(memory._replace(recheck_at=due_at), reasons.too_soon(alert, memory))
 
-def _reaches(price: Decimal, level: Decimal | None) -> bool:
-    return level is None or price <= level
-
-
-def _depends_on_rate(alert: AlertTerms, memory: WineMemory, offer: OfferAfterEvent) -> bool:
-    if memory.is_met:
-        return offer.is_converted or isinstance(memory.highest, Converted)
-    return offer.is_converted and alert.kind is not AlertKind.ANY
-
-
-def _is_superseded(offer: OfferAfterEvent, level: Decimal | None, *, depends_on_rate: bool) -> bool:
-    """Returns whether the decision is left to a newer price of the offer.
-
-    A converted price that rises is never news. So if the newer price is higher and still reaches the level, this one
-    is the news, and the email gets the newer one (deliver/price_check.py).
-    """
-    if offer.is_current or offer.current_price is None or level is None:
-        return not offer.is_current
-    return not (depends_on_rate and offer.price <= offer.current_price <= level)
-
-
-def _hold_back(
-    alert: AlertTerms, memory: WineMemory, wine: WineSituation, price: Decimal, now: datetime, rules: RepeatRules
-) -> AlertDecision | None:
-    """Holds back a price that the last email still covers. If it is a drop that lasts, it is only sent later."""
-    emailed_price, emailed_at = memory.emailed_price, memory.emailed_at
-    if emailed_price is None or emailed_at is None or price <= rules.drop_level(emailed_price):
-        return None
-    next_repeat_at = emailed_at + max(rules.between_repeats, rules.cooldown)
-    is_repeat = memory.is_met or (wine.cause is WineCause.RETURN and price == emailed_price)
-    if now >= (next_repeat_at if is_repeat else emailed_at + rules.cooldown):
-        return None
-    is_drop = alert.follows_best_price and price <= rules.drop_level(memory.highest or emailed_price)
-    memory = memory._replace(is_met=True, recheck_at=next_repeat_at if is_drop else None)
-    return AlertDecision(memory, reasons.too_soon(alert, emailed_price, is_checked_again=is_drop))
-
-
-def _decide_in_stock(
-    alert: AlertTerms,
-    memory: WineMemory,
-    wine: WineSituation,
-    offer: OfferAfterEvent,
-    now: datetime,
-    rules: RepeatRules,
-    *,
-    was_met: bool,
-) -> AlertDecision:
-    """Decides for “back in stock”. A check reports only a return that was held back."""
-    if memory.is_met:
-        return AlertDecision(memory, "" if was_met else reasons.CONFIRMED_AGAIN)
-    if wine.cause is WineCause.CHECK and memory.recheck_at is None:
-        return AlertDecision(memory._replace(is_met=True), reasons.IN_STOCK_ALREADY, DecisionOutcome.ARMED)
-    if not offer.is_current:
-        return AlertDecision(memory, reasons.SUPERSEDED)
-    if snoozed := reasons.snoozed(alert, now):
-        return AlertDecision(memory._replace(recheck_at=alert.snoozed_until), snoozed)
-    is_due = wine.cause in (WineCause.CHECK, WineCause.RECHECK)
-    if not is_due and memory.emailed_at is not None and now < memory.emailed_at + rules.cooldown:
-        held_back = memory._replace(is_met=True, recheck_at=memory.emailed_at + rules.cooldown)
-        return AlertDecision(held_back, reasons.BACK_AGAIN)
-    return _email(memory, offer, reasons.newly_met(alert, offer.price, wine), now)
-
-
-def _email(memory: WineMemory, offer: OfferAfterEvent, reason: str, now: datetime) -> AlertDecision:
-    emailed = WineMemory(
-        is_met=True, highest=offer.price, emailed_price=offer.price, emailed_at=now, offer_id=offer.event_id
-    )
+    reason = reasons.newly_met(alert, offer) if news is News.MET else reasons.dropped(alert, memory, wine, offer, rules)
+    emailed = WineMemory(is_met=True, emailed_price=offer.price, emailed_at=now, offer_id=offer.event_id)
     return AlertDecision(emailed, reason, DecisionOutcome.EMAILED, if_unsent=memory)
+
+
+def needs_past(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetime) -> bool:
+    """Returns whether the wine may be news. If not, `decide` does without its past, which is slow to load."""
+    if wine.best is None or not alert.accepts(wine.best.price):
+        return False
+    if memory.is_new and alert.target is None:
+        return any(offer.changed_at >= _watching_since(alert, now) for offer in wine.offers)
+    if memory.is_met or alert.kind is AlertKind.LOW:
+        return _changed_price(memory, wine) is not None
+    return True
+
+
+def _watching_since(alert: AlertTerms, now: datetime) -> datetime:
+    """A wine that an alert covers only now, such as one with a new title, brings no news that is older than a week."""
+    return max(alert.created_at, now - WEEK)
+
+
+def _begin_to_watch(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: datetime) -> WineMemory:
+    """Notes the price that the wine had when an alert without a target began. With a target, that price is news."""
+    if alert.target is not None:
+        return memory
+    since = _watching_since(alert, now)
+    price = min(filter(None, (_price_at(offer, since) for offer in wine.offers)), default=None)
+    return memory._replace(is_new=False, is_met=price is not None, noted_price=price or wine.lapsed_price)
+
+
+def _price_at(offer: OfferNow, time: datetime) -> Decimal | None:
+    """Returns None if the offer was not on sale then."""
+    if offer.changed_at < time:
+        return offer.price
+    has_arrived = offer.arrived_at is not None and offer.arrived_at >= time
+    is_back = offer.origin is PriceOrigin.RETURN and offer.lapsed_at is None
+    return None if has_arrived or is_back else offer.old_price or offer.price
+
+
+def _meets(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow) -> bool:
+    if alert.kind is not AlertKind.LOW:
+        return alert.accepts(offer.price)
+    is_known = memory.is_met or _ends_known_lapse(alert, memory, offer)
+    if is_known and memory.emailed_price is not None and offer.price <= memory.emailed_price:
+        return True
+    is_older_than_alert = offer.origin is PriceOrigin.FIRST_IMPORT and offer.changed_at < alert.created_at
+    return wine.is_new_low and _changed_price(memory, wine) == offer.price and not is_older_than_alert
+
+
+def _remember_met(memory: WineMemory, offer: OfferNow) -> WineMemory:
+    return memory._replace(is_met=True, is_new=False, offer_id=memory.offer_id or offer.event_id)
+
+
+def _remember_unmet(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: datetime) -> WineMemory:
+    """A lapse changes nothing: a dearer shop that stands in is no rise, and news waits for the offer's return."""
+    has_lapsed = alert.accepts(wine.lapsed_price)
+    recheck_at = None if memory.is_met else memory.recheck_at
+    if recheck_at is not None and recheck_at <= now:
+        recheck_at = now + WEEK if has_lapsed else None
+    memory = memory._replace(is_met=False, offer_id="", recheck_at=recheck_at)
+    if wine.best and not has_lapsed and alert.follows_best_price and alert.accepts(memory.last_price):
+        return memory._replace(noted_price=wine.best.price)
+    return memory
+
+
+def _find_news(
+    alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules
+) -> News | None:
+    if not memory.is_met and _is_newly_met(alert, memory, wine, offer, rules):
+        return News.MET
+    price = _changed_price(memory, wine)
+    if price is None or alert.kind is AlertKind.BACK:
+        return None
+    is_drop = rules.is_drop(price, memory.known_price) or _is_unheard_sale(alert, memory, wine, price, rules)
+    return News.DROP if is_drop else None
+
+
+def _changed_price(memory: WineMemory, wine: WineNow) -> Decimal | None:
+    """Returns the price that may be a drop: one that a shop has just lowered, or the best while news waits."""
+    return wine.best.price if wine.best and memory.recheck_at else wine.lowered_to
+
+
+def _heard_at(alert: AlertTerms, memory: WineMemory) -> datetime:
+    return memory.emailed_at or alert.created_at
+
+
+def _is_newly_met(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules) -> bool:
+    """Returns False only if the owner knows the wine at such a price, and it has merely been away for a while."""
+    if memory.has_unsent_news or (alert.follows_best_price and not alert.accepts(memory.last_price)):
+        return True
+    if _ends_known_lapse(alert, memory, offer):
+        return False
+    if not alert.follows_best_price or offer.origin not in (PriceOrigin.CHANGE, PriceOrigin.RETURN):
+        return True
+
+    assert wine.past is not None
+    since = min(_heard_at(alert, memory), offer.occurred_at - INSTANT)
+    is_return = offer.origin is PriceOrigin.RETURN
+    prices_since = [step.price for step in wine.past.steps_after(since)]
+    if offer.old_price and not is_return:
+        prices_since.append(offer.old_price)  # the history may be seconds behind
+    if not all(map(alert.accepts, prices_since)):
+        return True
+    absence = wine.past.longest_absence(ended_after=since)
+    return not is_return if absence is None else absence >= rules.long_absence
+
+
+def _ends_known_lapse(alert: AlertTerms, memory: WineMemory, offer: OfferNow) -> bool:
+    """Returns whether the offer is back from a lapse, before which it met the alert."""
+    if offer.lapsed_at is None or offer.lapsed_at < _heard_at(alert, memory):
+        return False
+    lapsed_price = offer.old_price or offer.price
+    if alert.kind is AlertKind.LOW:
+        return memory.emailed_price is not None and lapsed_price <= memory.emailed_price
+    return alert.accepts(lapsed_price)
+
+
+def _is_unheard_sale(alert: AlertTerms, memory: WineMemory, wine: WineNow, price: Decimal, rules: RepeatRules) -> bool:
+    usual = wine.usual_price
+    if not (alert.follows_best_price and usual and wine.past and wine.best and rules.is_drop(price, usual)):
+        return False
+    began_at = wine.past.last_time_above(rules.drop_level(usual)) or ALWAYS
+    return min(began_at, wine.best.changed_at) > _heard_at(alert, memory)  # a shop's clock may be ahead of ours
+
+
+def _is_only_exchange_rate(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow) -> bool:
+    return isinstance(offer.price, Converted) and not alert.accepts(_changed_price(memory, wine))
+
+
+def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: News) -> bool:
+    """Returns whether the price is no news because we have merely got to know it. It swallows no news that waits."""
+    if memory.recheck_at is not None:
+        return False
+    match offer.origin:
+        case PriceOrigin.FIRST_IMPORT:
+            return alert.kind is AlertKind.ANY
+        case PriceOrigin.CORRECTION:
+            return alert.kind is AlertKind.ANY or news is News.DROP
+    return offer.origin is PriceOrigin.INDEX
+
+
+def _end_of_wait(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: News, rules: RepeatRules) -> datetime:
+    is_further_drop = alert.kind is not AlertKind.BACK and rules.is_drop(offer.price, memory.known_price)
+    if memory.emailed_at is None or is_further_drop:
+        return ALWAYS
+    return memory.emailed_at + (rules.cooldown if news is News.MET else max(rules.cooldown, rules.between_repeats))

@@ -1,22 +1,23 @@
 """Saves decisions and notifications.
 
 Guarantees one decision and one notification for each alert and event: the schema refuses a second, and events that were
-decided before are known beforehand. All of it runs in the transaction of matching, mostly in a pipeline, so that the
+decided before are left out. All of it runs in the transaction of matching, mostly in a pipeline, so that the
 server locks and writes one chunk while the next is decided.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
 from datetime import datetime
 from functools import cache
 from typing import Any, NamedTuple
 
-from alerts.decide.inputs import OfferAfterEvent, WineCause, WineMemory, WineSituation
-from alerts.decide.replay import EventContext
-from alerts.decide.rules import AlertDecision
+from alerts.decide.facts import describe_for_emails, describe_offer
+from alerts.decide.inputs import AlertKind, OfferNow, WineMemory, WineNow
+from alerts.decide.looks import Occasion
+from alerts.decide.market import Market, Viewpoint
+from alerts.decide.rules import AlertDecision, DecisionOutcome
 from alerts.decide.watches import Watch
-from alerts.offer_facts import OfferFacts, original
+from alerts.offer_facts import original
 from jobs.lib.database import run
 from jobs.messages import dumps, new_event_id
 from pricing.money.conversion import CurrencyAmount, original_of
@@ -51,12 +52,7 @@ FROM notification ORDER BY notification.alert_id, notification.id
 """
 
 
-class RowKey(NamedTuple):
-    event_position: int  # in its batch
-    shared: tuple[Any, ...]  # the values that the row's alerts have in common
-
-
-SharedRows = dict[RowKey, dict[str, Any]]
+SharedRows = dict[tuple[Any, ...], dict[str, Any]]  # by the values that a row's alerts have in common
 
 
 class NewsOrigin(NamedTuple):
@@ -78,16 +74,11 @@ class NewNotification(NamedTuple):
     other_email_at: datetime | None = None
 
 
-def _in_event_order(rows: SharedRows) -> str:
-    """Returns the rows as JSON, so that an alert's rows are written in the order of its events."""
-    return dumps([rows[key] for key in sorted(rows, key=lambda key: key.event_position)])
-
-
 class DecisionWriter:
     """Collects and writes the decisions of one chunk. Alerts with the same decision share a row in the statements."""
 
-    def __init__(self, now: datetime) -> None:
-        self._now = now
+    def __init__(self, market: Market) -> None:
+        self._market = market
         # Each table gets rows of its own: writing and parsing their JSON is a large part of the work.
         self._decisions: SharedRows = {}
         self._notifications: SharedRows = {}
@@ -96,97 +87,96 @@ class DecisionWriter:
         self._pending: set[int] = set()
         self._other_emails: dict[int, datetime] = {}
 
-    def add(self, watch: Watch, event: EventContext, wine: WineSituation, decision: AlertDecision) -> None:
-        """Call it before the watch gets its new memory."""
+    def add(self, watch: Watch, wine: WineNow, decision: AlertDecision) -> None:
         if not _is_worth_an_entry(watch, wine, decision):
             return
-        event_id = event.event.event_id
-        if self._takes_event(watch, event):
-            self._add_decision(watch, event, wine, decision)
+        event_id = watch.look.event_id
+        if self._takes_event(watch):
+            self._add_decision(watch, wine.best, decision)
         elif decision.if_unsent:
             event_id = new_event_id()
-        if decision.if_unsent and wine.offer:
-            self._add_notification(watch, event, event_id, wine.offer, decision.reason, decision.if_unsent)
+        if decision.if_unsent and wine.best:
+            self._add_notification(watch, event_id, wine.best, decision.reason, decision.if_unsent)
 
-    def _takes_event(self, watch: Watch, event: EventContext) -> bool:
+    def _takes_event(self, watch: Watch) -> bool:
         """An alert has one decision for each event, but its own look is one event for all of its wines.
 
         The first wine takes it. The check of a search keeps it for the number of wines.
         """
-        if event.alert_id is None:
+        look = watch.look
+        if look.alert_id is None:
             return True
-        is_search_check = watch.alert.wine_id is None and event.cause is WineCause.CHECK
-        is_free = event.event.event_id not in self._used_looks and not is_search_check
-        self._used_looks.add(event.event.event_id)
+        is_search_check = watch.alert.wine_id is None and look.occasion is Occasion.CHECK
+        is_free = look.event_id not in self._used_looks and not is_search_check
+        self._used_looks.add(look.event_id)
         return is_free
 
-    def _add_decision(self, watch: Watch, event: EventContext, wine: WineSituation, decision: AlertDecision) -> None:
-        offer = wine.offer
-        wine_id = offer.wine_id if offer else event.event.wine_id
+    def _add_decision(self, watch: Watch, offer: OfferNow | None, decision: AlertDecision) -> None:
+        wine_id = offer.wine_id if offer else watch.look.wine_id
         other_wine_id = wine_id if wine_id not in ("", watch.alert.wine_id) else None
-        key = RowKey(event.position, (offer, decision.outcome, decision.reason, other_wine_id))
+        key = (watch.look.event_id, offer, decision.outcome, decision.reason, other_wine_id)
         if key not in self._decisions:
             self._decisions[key] = {
                 "alerts": [],
-                "event_id": event.event.event_id,
+                "event_id": watch.look.event_id,
                 "outcome": decision.outcome.value,
                 "reason": decision.reason,
                 "price": offer and offer.price,
-                "merchant_name": offer.merchant_name if offer else "",
-                "offer": offer and offer.facts.to_json(),
+                "merchant_name": self._merchant_name(offer) if offer else "",
+                "offer": offer and describe_offer(self._market, offer).to_json(),
                 "wine_id": other_wine_id,
             }
         self._decisions[key]["alerts"] += watch.alert_ids
 
-    def _add_notification(
-        self, watch: Watch, event: EventContext, event_id: str, offer: OfferAfterEvent, reason: str, before: WineMemory
-    ) -> None:
-        alert = watch.alert
+    def _merchant_name(self, offer: OfferNow) -> str:
+        return self._market.stored(offer).conditions.merchant_name
+
+    def _add_notification(self, watch: Watch, event_id: str, offer: OfferNow, reason: str, before: WineMemory) -> None:
+        alert, look = watch.alert, watch.look
+        noted = original_of(before.noted_price, alert.currency) if before.noted_price else None
         row: dict[str, Any] = {
             "event_id": event_id,
             "reason": reason,
             "price": offer.price,
-            "merchant_name": offer.merchant_name,
+            "merchant_name": self._merchant_name(offer),
             "old_price": offer.old_price,
             "occurred_at": offer.occurred_at,
             "was_fired": before.is_met,
             "previous_price": before.emailed_price,
             "previous_at": before.emailed_at,
-            "offer": (offer, original(before.emailed_price), _stated_highest(before, alert.currency)),
+            "offer": (watch.viewpoint, original(before.emailed_price), noted),
         }
         if offer.wine_id != alert.wine_id:
             row["vintage_id"] = offer.wine_id
         if alert.has_matches:
             row["is_found_wine"] = True
-        key = RowKey(event.position, tuple(row.values()))
-        self._notifications.setdefault(key, row).setdefault("alerts", []).extend(watch.alert_ids)
+        self._notifications.setdefault(tuple(row.values()), row).setdefault("alerts", []).extend(watch.alert_ids)
 
         if event_id not in self._origins:
-            is_check = event.cause in (WineCause.CHECK, WineCause.RECHECK)
-            merchant_id = "" if is_check else event.key.merchant_id or offer.merchant_id
-            self._origins[event_id] = NewsOrigin(event.event.event_id, merchant_id)
-        if watch.is_pending:
+            is_check = look.occasion in (Occasion.CHECK, Occasion.RECHECK)
+            merchant_id = "" if is_check else (look.offer or offer).key.merchant_id
+            self._origins[event_id] = NewsOrigin(look.event_id, merchant_id)
+        if alert.is_pending and not (look.occasion is Occasion.CHECK and alert.wine_id):
             self._pending.update(watch.alert_ids)
-        elif other_email_at := watch.other_email_at:
-            self._other_emails |= dict.fromkeys(watch.alert_ids, other_email_at)
+        elif alert.wine_id is None and alert.emailed_at not in (None, before.emailed_at):
+            self._other_emails |= dict.fromkeys(watch.alert_ids, alert.emailed_at)
 
-    def write(
-        self, describe: Callable[[Collection[OfferAfterEvent]], Mapping[OfferAfterEvent, OfferFacts]]
-    ) -> list[NewNotification]:
-        """Makes at most two statements. `describe` has what emails say about their offers."""
+    def write(self) -> list[NewNotification]:
+        """Makes at most three statements."""
+        now = self._market.now
         if self._decisions:
-            run(DECISIONS, {"now": self._now, "decisions": _in_event_order(self._decisions)})
+            run(DECISIONS, {"now": now, "decisions": dumps(list(self._decisions.values()))})
         if not self._notifications:
             return []
-        described = describe({row["offer"][0] for row in self._notifications.values()})
+        described = describe_for_emails(self._market, {row["offer"][0] for row in self._notifications.values()})
 
         @cache
-        def as_json(offer: OfferAfterEvent, last: CurrencyAmount | None, highest: CurrencyAmount | None) -> object:
-            return described[offer]._replace(last_original=last, highest=highest).to_json()
+        def as_json(viewpoint: Viewpoint, last: CurrencyAmount | None, noted: CurrencyAmount | None) -> object:
+            return described[viewpoint]._replace(last_original=last, highest=noted).to_json()
 
         for row in self._notifications.values():
             row["offer"] = as_json(*row["offer"])
-        values = {"now": self._now, "decisions": _in_event_order(self._notifications)}
+        values = {"now": now, "decisions": dumps(list(self._notifications.values()))}
         return [
             NewNotification(
                 id=pk,
@@ -201,16 +191,20 @@ class DecisionWriter:
         ]
 
 
-def _is_worth_an_entry(watch: Watch, wine: WineSituation, decision: AlertDecision) -> bool:
-    """Keeps the history of a search to the wines that it has reported, and leaves out looks that find nothing."""
+def _is_worth_an_entry(watch: Watch, wine: WineNow, decision: AlertDecision) -> bool:
+    """Keeps the history to emails, checks, and changes of a best price that meets the alert or has met it.
+
+    That of a search has only the wines that it has reported.
+    """
     if decision.if_unsent:
         return True
-    if wine.cause in (WineCause.COVERED, WineCause.CORRECTION) or not decision.reason:
+    look, memory = watch.look, watch.memory
+    if not decision.reason or (watch.alert.wine_id is None and memory.emailed_at is None):
         return False
-    return watch.alert.wine_id is not None or watch.memory.emailed_at is not None
-
-
-def _stated_highest(memory: WineMemory, currency: str) -> CurrencyAmount | None:
-    if memory.highest is None or memory.highest == memory.emailed_price:
-        return None
-    return original_of(memory.highest, currency)
+    if look.occasion is not Occasion.OFFER:
+        return look.occasion in (Occasion.CHECK, Occasion.RECHECK)
+    if decision.outcome is DecisionOutcome.ARMED:
+        return memory.is_met
+    if watch.terms.kind is AlertKind.BACK:
+        return not memory.is_met
+    return look.is_about(wine.best)

@@ -8,26 +8,25 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from datetime import datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from alerts.cover.countries import find_countries
 from alerts.cover.wines import AlertWines
-from alerts.decide.batch_offers import Viewpoint
-from alerts.decide.candidates import LockedAlert, find_decided
-from alerts.decide.context import MatchingContext
-from alerts.decide.inputs import AlertTerms, WineMemory
+from alerts.decide import rules
+from alerts.decide.candidates import LockedAlert
+from alerts.decide.inputs import AlertKind, AlertTerms, PriceOrigin, RepeatRules, WineMemory
+from alerts.decide.looks import Look, Occasion
+from alerts.decide.market import Market, Viewpoint
 from alerts.decide.memories import NOTHING_STORED, StoredMemory, load_matches
+from alerts.decide.rules import AlertDecision
 from alerts.models import Alert, Notification
 from pricing.money.conversion import CurrencyAmount, original_of
 
 
-@dataclass(slots=True)
-class Watch:
+class Watch(NamedTuple):
     """One memory of an alert, or of several that differ only in their owners. `alert` is the first of them.
 
-    `decided` are the batch's events that have a decision already.
+    Its decision is saved under the event of the `look`.
     """
 
     alert_ids: list[int]
@@ -35,64 +34,99 @@ class Watch:
     terms: AlertTerms
     viewpoint: Viewpoint
     memory: WineMemory
-    is_pending: bool
-    decided: frozenset[str]
+    look: Look
 
-    @property
-    def other_email_at(self) -> datetime | None:
-        """Returns when a search last reported a wine, unless that was this one."""
-        is_of_other_wine = self.alert.wine_id is None and self.alert.emailed_at != self.memory.emailed_at
-        return self.alert.emailed_at if is_of_other_wine else None
+    def needs_past(self, market: Market) -> bool:
+        wine = market.describe(self.viewpoint)
+        is_correction = self.look.occasion is Occasion.CORRECTION
+        return is_correction or rules.needs_past(self.terms, self.memory, wine, now=market.now)
+
+    def decide(self, market: Market, repeat_rules: RepeatRules) -> AlertDecision:
+        memory = WineMemory(is_new=True) if self._knows_wrong_price(market) else self.memory
+        return rules.decide(self.terms, memory, market.describe(self.viewpoint), now=market.now, rules=repeat_rules)
+
+    def _knows_wrong_price(self, market: Market) -> bool:
+        """A price that a correction has taken from the wine must not keep back the email about a right one."""
+        known_price = self.memory.known_price
+        if self.look.occasion is not Occasion.CORRECTION or not self.alert.has_matches or known_price is None:
+            return False
+        return all(step.price > known_price for step in market.past(self.viewpoint.shopper, self.look.wine_id).steps)
 
 
-def make_watches(alerts: Sequence[LockedAlert], wines: AlertWines, context: MatchingContext) -> list[Watch]:
+def load_watches(alerts: Sequence[LockedAlert], wines: AlertWines, market: Market) -> list[Watch]:
     """`wines` are those of the alerts that are not for one bottle."""
-    alert_ids = [alert.id for alert in alerts]
-    countries = find_countries(alert_ids, context.offers.conditions.values())
-    decided = find_decided(alert_ids, context.decided_events)
-    stated = _load_stated_prices(alerts, context)
-    matched = {alert.id: _concerned_wines(alert, wines, context) for alert in alerts if alert.has_matches}
+    countries = find_countries([alert.id for alert in alerts], [offer.conditions for offer in market.all_offers()])
+    stated = _load_stated_prices(alerts, market)
+    matched = {alert.id: _concerned_wines(alert, wines, market) for alert in alerts if alert.has_matches}
     matches = load_matches(matched)
 
     groups: dict[tuple[Any, ...], list[LockedAlert]] = defaultdict(list)
     for alert in alerts:
         pk = alert.id
-        own_look = pk if pk in context.looks else None  # which no two alerts share
-        shared = (alert.without_id(), own_look, countries.get(pk), decided.get(pk), stated.get(pk))
+        own_look = pk if pk in market.looks_by_alert else None  # which no two alerts share
+        shared = (alert.without_id(), own_look, countries.get(pk), stated.get(pk))
         if alert.has_matches:
             for wine_id in matched[pk]:
                 groups[shared, (wine_id,), matches.get((pk, wine_id), NOTHING_STORED)].append(alert)
         else:
-            groups[shared, wines.get(pk) or (alert.wine_id,), None].append(alert)
+            groups[shared, alert.wine_ids(wines), None].append(alert)
 
     watches = []
     for (_, wine_ids, match), alike in groups.items():
-        alert = alike[0]
-        terms, stored = alert.terms(), match or _own_memory(alert, stated)
-        watch = Watch(
-            alert_ids=[each.id for each in alike],
-            alert=alert,
-            terms=terms,
-            viewpoint=Viewpoint.of(terms, alert.shopper(countries.get(alert.id, "")), wine_ids),
-            memory=stored.convert(context.offers.converter, alert.currency),
-            is_pending=alert.state == Alert.State.PENDING,
-            decided=decided.get(alert.id, frozenset()),
-        )
-        watches.append(watch)
+        stored = match or own_memory(alike[0], stated)
+        if watch := make_watch(alike, wine_ids, stored, countries.get(alike[0].id, ""), market):
+            watches.append(watch)
     return watches
 
 
-def _concerned_wines(alert: LockedAlert, wines: AlertWines, context: MatchingContext) -> Sequence[str]:
-    wine_ids = wines.get(alert.id, (alert.wine_id,) if alert.wine_id else ())
-    if alert.id in context.looks:
+def make_watch(
+    alike: Sequence[LockedAlert], wine_ids: tuple[str, ...], stored: StoredMemory, country: str, market: Market
+) -> Watch | None:
+    """Returns None if no look of the batch concerns these alerts."""
+    alert = alike[0]
+    terms, own_look = alert.terms(), _find_own_look(alert, market)
+    viewpoint = Viewpoint.of(terms, alert.shopper(country), wine_ids, is_checked=own_look is not None)
+    memory = stored.convert(market.converter, terms)
+    look = own_look or _find_look_at_wines(alert, viewpoint, memory, market)
+    if look is None or (look.occasion is Occasion.COVERED and not memory.is_new):
+        return None
+    if terms.kind is AlertKind.BACK and look.asked_at and not (memory.is_met or memory.recheck_at):
+        # What is in stock when its owner creates, changes or resumes the alert is not back.
+        terms, memory = terms._replace(created_at=look.asked_at), memory._replace(is_new=True)
+    return Watch([each.id for each in alike], alert, terms, viewpoint, memory, look)
+
+
+def _find_own_look(alert: LockedAlert, market: Market) -> Look | None:
+    for look in market.looks_by_alert.get(alert.id, ()):
+        if look.occasion is not Occasion.CHECK or alert.wine_id is None:
+            return look
+        if alert.is_pending and look.wine_id == alert.wine_id:  # one under its earlier wine is followed by another
+            return look
+    return None
+
+
+def _find_look_at_wines(alert: LockedAlert, viewpoint: Viewpoint, memory: WineMemory, market: Market) -> Look | None:
+    """Returns the first of the looks at its wines that concerns the alert."""
+    looks, best = market.looks_for(viewpoint), market.describe(viewpoint).best
+    # Its check will see these prices. But that of an alert with matches may have passed this wine already.
+    if alert.is_pending and (not alert.has_matches or (best and best.origin is PriceOrigin.INDEX)):
+        return None
+    if not alert.has_matches and not (alert.target and memory.is_met):  # matching/corrections.py adjusts these
+        looks = [look for look in looks if look.occasion is not Occasion.CORRECTION]
+    return looks[0] if looks else None
+
+
+def _concerned_wines(alert: LockedAlert, wines: AlertWines, market: Market) -> Sequence[str]:
+    wine_ids = alert.wine_ids(wines)
+    if alert.id in market.looks_by_alert:
         return wine_ids
-    return [wine_id for wine_id in wine_ids if wine_id in context.wine_events]
+    return [wine_id for wine_id in wine_ids if wine_id in market.looks_by_wine]
 
 
-def _own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> StoredMemory:
+def own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> StoredMemory:
     price, currency = stated.get(alert.id, (alert.emailed_price, alert.currency))
-    # A pause or a check replaces the state, but the owner still knows the offer that has met their price.
-    was_met = alert.state == Alert.State.PENDING and alert.target is not None and alert.known_offer_id
+    # A pause or a check replaces the state, but the owner still knows the offer that has met the alert.
+    was_met = alert.is_pending and alert.known_offer_id
     return StoredMemory(
         state=Alert.State.FIRED if was_met else alert.state,
         price=price,
@@ -105,9 +139,9 @@ def _own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> Sto
     )
 
 
-def _load_stated_prices(alerts: Sequence[LockedAlert], context: MatchingContext) -> dict[int, CurrencyAmount]:
+def _load_stated_prices(alerts: Sequence[LockedAlert], market: Market) -> dict[int, CurrencyAmount]:
     """Returns the converted prices of last emails as their shops stated them. With one currency it makes no query."""
-    currencies = context.offers.stated_currencies()
+    currencies = {offer.stated.currency for offer in market.all_offers()}
     emailed = (alert for alert in alerts if alert.emailed_price and not alert.has_matches)
     alert_ids = [alert.id for alert in emailed if currencies != {alert.currency}]
     if not alert_ids:

@@ -11,7 +11,7 @@ their deliveries, in this order and each by id, before it reads the prices.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
@@ -19,14 +19,16 @@ from decimal import Decimal
 import structlog
 from django.db import transaction
 from django.db.models import Q
+from django.utils import timezone
 
 from alerts import labels
 from alerts.cover.countries import find_countries
 from alerts.cover.wines import wines_of
-from alerts.decide.batch_offers import Viewpoint
 from alerts.decide.engine import load_repeat_rules
-from alerts.decide.inputs import AlertKind, AlertTerms, OfferAfterEvent, WineMemory, WineSituation
-from alerts.decide.loading import load_current
+from alerts.decide.facts import describe_for_emails
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, WineMemory, WineNow
+from alerts.decide.loading import load_market, load_past
+from alerts.decide.market import Viewpoint
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.models import Alert, ChannelDelivery, Notification
@@ -57,7 +59,7 @@ def check_prices(notifications: Collection[Notification], *, by_email: bool, now
     if not notifications:
         return {}
     newest = {pk for (pk,) in fetch_tuples(NEWEST, [list({row.alert_id for row in notifications})])}
-    prices = _CurrentPrices(notifications)
+    prices = _CurrentPrices(notifications, now)
     changed = {
         row.pk: row
         for row in notifications
@@ -73,17 +75,17 @@ def _has_new_condition(row: Notification) -> bool:
 def find_met(notifications: Sequence[Notification]) -> list[Notification]:
     """Returns the notifications whose alert an offer meets now, with the price of that offer. Writes nothing."""
     met = []
-    prices = _CurrentPrices(notifications)
+    prices = _CurrentPrices(notifications, timezone.now())
     for row in notifications:
-        offer, target = prices.best(row), row.alert.target
+        offer, target = prices.wine(row).best, row.alert.target
         if offer is None:
             continue
         if row.alert.kind == Alert.Kind.BACK or offer.price <= (prices.today(row) if target is None else target):
-            met.append((row, offer))
-    facts = prices.facts_with_titles({offer for _, offer in met})
-    for row, offer in met:
-        _set_offer(row, offer, facts[offer])
-    return [row for row, _ in met]
+            met.append(row)
+    prices.load_past(met)
+    for row in met:
+        prices.set_best_offer(row)
+    return met
 
 
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
@@ -98,68 +100,70 @@ def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
 class _CurrentPrices:
     """The current offers, as the alerts of these notifications see them."""
 
-    def __init__(self, notifications: Collection[Notification]) -> None:
+    def __init__(self, notifications: Collection[Notification], now: datetime) -> None:
         watched = wines_of([row.alert for row in notifications if not row.is_found_wine])
         wines = {row.pk: (row.wine_id,) if row.is_found_wine else watched[row.alert_id].ids for row in notifications}
-        self._context = load_current(set().union(*wines.values()))
-        [self._look] = self._context.events
-        countries = find_countries({row.alert_id for row in notifications}, self._context.offers.conditions.values())
-        self._viewpoints = {
-            row.pk: Viewpoint.of(_terms(row.alert), row.alert.shopper(countries.get(row.alert_id, "")), wines[row.pk])
-            for row in notifications
-        }
-        self._context.load_lows((viewpoint, [self._look]) for viewpoint in self._viewpoints.values())
+        self._market = load_market(set().union(*wines.values()), now=now)
+        conditions = [offer.conditions for offer in self._market.all_offers()]
+        countries = find_countries({row.alert_id for row in notifications}, conditions)
+        self._facts: dict[Viewpoint, OfferFacts] = {}
+        self._viewpoints: dict[int, Viewpoint] = {}
+        for row in notifications:
+            shopper = row.alert.shopper(countries.get(row.alert_id, ""))
+            self._viewpoints[row.pk] = Viewpoint.of(_terms(row.alert), shopper, wines[row.pk], is_checked=True)
 
-    def situation(self, notification: Notification) -> WineSituation:
-        return self._context.situation(self._look, self._viewpoints[notification.pk])
+    def load_past(self, notifications: Collection[Notification]) -> None:
+        """Loads what the rule and `set_best_offer` need: at most 3 queries."""
+        viewpoints = {self._viewpoints[row.pk] for row in notifications}
+        load_past(self._market, viewpoints)
+        self._facts = describe_for_emails(self._market, viewpoints)
 
-    def best(self, notification: Notification) -> OfferAfterEvent | None:
-        return self.situation(notification).offer
+    def wine(self, notification: Notification) -> WineNow:
+        return self._market.describe(self._viewpoints[notification.pk])
 
     def memory_before(self, row: Notification) -> WineMemory:
-        """Returns what the alert would remember of the wine without this notification."""
+        """Returns what the alert would remember of the wine if this notification were still waiting."""
         facts = row.facts
-        emailed = row.previous_price and marked(row.previous_price, facts.last_original)
-        highest = self._context.offers.converter.convert(facts.highest, row.currency) if facts.highest else emailed
-        return WineMemory(is_met=row.was_fired, highest=highest, emailed_price=emailed, emailed_at=row.previous_at)
+        return WineMemory(
+            is_met=row.was_fired,
+            emailed_price=row.previous_price and marked(row.previous_price, facts.last_original),
+            emailed_at=row.previous_at,
+            noted_price=self._market.converter.convert(facts.highest, row.currency) if facts.highest else None,
+            recheck_at=self._market.now,
+        )
 
     def today(self, notification: Notification) -> Decimal:
         """Returns a notification's price by the latest exchange rates."""
         stated = original_of(notification.price, notification.currency)
-        return self._context.offers.converter.convert(stated, notification.currency)
-
-    def facts(self, notifications: Iterable[Notification]) -> dict[OfferAfterEvent, OfferFacts]:
-        """Returns what emails say about the best offers of those notifications whose price is no longer current."""
-        return self._context.facts_with_lows(
-            {best for row in notifications if not self.is_current(row) and (best := self.best(row))}
-        )
-
-    def facts_with_titles(self, offers: Collection[OfferAfterEvent]) -> dict[OfferAfterEvent, OfferFacts]:
-        return self._context.facts_with_titles(offers)
+        return self._market.converter.convert(stated, notification.currency)
 
     def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price is still current and no other offer is cheaper."""
-        viewpoint, best = self._viewpoints[notification.pk], self.best(notification)
-        price, offers = self.today(notification), self._context.offers
-        if best is None or best.price < price:
+        offers, price = self.wine(notification).offers, self.today(notification)
+        if not offers or offers[0].price < price:
             return False
         return any(
-            offers.conditions_of(wine_id, key).merchant_name == notification.merchant_name
-            and (wine_id, key.terms) == (notification.wine_id, notification.facts.terms)
-            and (offer.event_id == notification.event_id or offers.price(offer, notification.currency) == price)
-            for wine_id, key, offer in offers.in_stock(self._look, viewpoint)
+            self._merchant_name(offer) == notification.merchant_name
+            and (offer.wine_id, offer.key.terms) == (notification.wine_id, notification.facts.terms)
+            and offer.price == price
+            for offer in offers
         )
+
+    def set_best_offer(self, row: Notification) -> None:
+        """Makes the notification one about the best offer, without saving it."""
+        offer, facts = self.wine(row).best, self._facts[self._viewpoints[row.pk]]
+        assert offer is not None
+        row.new_price, row.merchant_name = offer.price, self._merchant_name(offer)
+        row.offer = facts._replace(last_original=row.facts.last_original, highest=row.facts.highest).to_json()
+        row.vintage_id = offer.wine_id if offer.wine_id != row.alert.wine_id else None
+
+    def _merchant_name(self, offer: OfferNow) -> str:
+        return self._market.stored(offer).conditions.merchant_name
 
 
 def _terms(alert: Alert) -> AlertTerms:
-    return AlertTerms(AlertKind(alert.kind), alert.currency, alert.target, alert.saved_search.low, alert.low_days)
-
-
-def _set_offer(row: Notification, offer: OfferAfterEvent, facts: OfferFacts) -> None:
-    """Makes the notification one about another offer, without saving it."""
-    row.new_price, row.merchant_name = offer.price, offer.merchant_name
-    row.offer = facts._replace(last_original=row.facts.last_original, highest=row.facts.highest).to_json()
-    row.vintage_id = offer.wine_id if offer.wine_id != row.alert.wine_id else None
+    kind, floor = AlertKind(alert.kind), alert.saved_search.low
+    return AlertTerms(kind, alert.currency, alert.target, floor, alert.low_days, created_at=alert.created_at)
 
 
 @dataclass
@@ -207,8 +211,8 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
         for delivery in deliveries.select_for_update(no_key=True):
             by_notification[delivery.notification_id].append(delivery)
         checked = [row for of_alert in by_alert.values() for row in of_alert if row.pk in originals]
-        prices = _CurrentPrices(checked)
-        facts = prices.facts(checked)
+        prices = _CurrentPrices(checked, now)
+        prices.load_past(checked)
         memories = _load_memories(checked)
         for of_alert in by_alert.values():
             for position, row in enumerate(of_alert):
@@ -216,7 +220,7 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
                     continue
                 stored = memories[row.pk]
                 check = _Check(row, stored, by_notification[row.pk], of_alert[position + 1 :], by_email, now, changes)
-                reason = check.decide(prices, facts)
+                reason = check.decide(prices)
                 if reason is None:
                     for name in PRICE_FIELDS:
                         setattr(originals[row.pk], name, getattr(row, name))
@@ -253,7 +257,7 @@ class _Check:
     now: datetime
     changes: PriceCheckChanges
 
-    def decide(self, prices: _CurrentPrices, facts: Mapping[OfferAfterEvent, OfferFacts]) -> str | None:
+    def decide(self, prices: _CurrentPrices) -> str | None:
         """Returns why the notification is not sent, or None with its current price."""
         row, alert = self.row, self.row.alert
         is_off = _is_off(alert, self.now)
@@ -268,15 +272,16 @@ class _Check:
             return self._withdraw("", before)
         if alert.snoozed_until_rise:
             return ""
-        wine = prices.situation(row)
+        wine = prices.wine(row)
         decision = decide(_terms(alert), before, wine, now=self.now, rules=load_repeat_rules())
-        if wine.offer is None:
+        if wine.best is None:
             return self._withdraw(labels.OUT_OF_STOCK_BY_THEN, decision.memory)
         if decision.outcome is DecisionOutcome.EMAILED:
             if not prices.is_current(row):
-                self._update_price(wine.offer, facts[wine.offer], decision)
+                prices.set_best_offer(row)
+                self._save_price(wine.best, decision)
             return None
-        reason = labels.PRICE_BY_THEN.format(price=format_price(wine.offer.price, alert.currency))
+        reason = labels.PRICE_BY_THEN.format(price=format_price(wine.best.price, alert.currency))
         if decision.outcome is DecisionOutcome.NOT_EMAILED:
             reason = f"{reason} {decision.reason}".strip()
         return self._withdraw(reason, decision.memory)
@@ -289,9 +294,8 @@ class _Check:
             delivery.open_attempts or delivery.state == ChannelDelivery.State.DELIVERED for delivery in self.deliveries
         )
 
-    def _update_price(self, offer: OfferAfterEvent, facts: OfferFacts, decision: AlertDecision) -> None:
+    def _save_price(self, offer: OfferNow, decision: AlertDecision) -> None:
         row = self.row
-        _set_offer(row, offer, facts)
         row.old_price, row.reason, row.occurred_at = None, decision.reason, offer.occurred_at
         if self.by_email or not self.was_sent:
             self.changes.notifications[row.pk] = row

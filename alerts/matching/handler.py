@@ -7,94 +7,63 @@ acknowledgement.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Sequence
 
-from django.db.models import Q
 from django.utils import timezone
 
 from alerts import services
 from alerts.cover.wines import Cover, alerts_covering
 from alerts.decide.candidates import find_alerts
 from alerts.decide.engine import decide_on_alerts
-from alerts.decide.inputs import WineCause
-from alerts.decide.last_prices import forget_last_prices, save_last_prices
-from alerts.decide.loading import load_context
-from alerts.decide.replay import EventContext, Look, latest_offers, parse_event
-from alerts.models import Alert
+from alerts.decide.looks import Look, read_look
 from alerts.report.commands import EventAttributes
 from alerts.report.gathering import report_checked, report_new
+from jobs.lib.database import run
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
-from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged, is_part_of_list
+from pricing.events import is_part_of_list
 
-
-def match(messages: Sequence[Message]) -> None:
-    """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
-    parts = list(_split_at_corrections(messages))
-    if len(parts) > 1:
-        _lock_all_alerts({message.key for message in messages})
-    for part in parts:
-        if corrected := {message.key for message in part if message.type == WINE_CORRECTED}:
-            forget_last_prices(corrected)
-        # A price that a correction publishes has not changed.
-        _match_events(
-            [each for each in part if each.type == WINE_CORRECTED or CORRECTION_ATTRIBUTE not in each.attributes]
-        )
+# Remove after 0.6.0: 0.5.0 continues from the prices that it has seen last, and from the offers if it has none.
+FORGET_SEEN_PRICES = """
+WITH special AS (DELETE FROM alerts_seenspecialprice WHERE wine_id = ANY(%(wines)s))
+DELETE FROM alerts_seenprice WHERE wine_id = ANY(%(wines)s)
+"""
 
 
 @gc_disabled()
-def _match_events(messages: Sequence[Message]) -> None:
+def match(messages: Sequence[Message]) -> None:
+    """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
     now = timezone.now()
-    events = [parse_event(message) for message in messages]
-    cover = alerts_covering({event.wine_id for event in events})
-
-    # Most wines have no alerts, so only their prices are saved. Withdrawals and returns need the previous price.
-    wine_ids = cover.wine_ids | {event.wine_id for event in events if not isinstance(event, PriceChanged)}
-    if unwatched := [event for event in events if event.wine_id not in wine_ids and isinstance(event, PriceChanged)]:
-        save_last_prices(unwatched, latest_offers(unwatched))
-    if not wine_ids:
+    looks = [read_look(message) for message in messages]
+    wine_ids = {look.wine_id for look in looks}
+    _forget_seen_prices(wine_ids)
+    cover = alerts_covering(wine_ids)
+    if not cover.wine_ids:
         return
 
-    events = [event for event in events if event.wine_id in wine_ids]
+    looks = [look for look in looks if look.wine_id in cover.wine_ids]
+    checked_ids = {look.alert_id for look in looks if look.alert_id is not None}
+    changed_ids = {look.wine_id for look in looks if look.alert_id is None}
+    alert_ids = find_alerts(changed_ids, named=[*checked_ids, *cover.by_alert])
+    notifications = decide_on_alerts(alert_ids, cover.by_alert, looks, now=now)
+
     attributes = {message.event_id: message.attributes for message in messages}
-    context = load_context(events, set(cover.by_alert.values()), attributes, in_order=True)
-    alert_ids = find_alerts(
-        lowest_prices=context.lowest_new_prices(),
-        wine_ids=context.wine_events,
-        named=[*context.looks, *cover.by_alert],
-    )
-    notifications = decide_on_alerts(alert_ids, cover.by_alert, context, now=now)
-    save_last_prices((event for event in events if not isinstance(event, Look)), context.last_prices)
-
-    single_ids = {each.event.event_id for each in context.events if _is_single(each, cover, attributes)}
+    single_ids = {look.event_id for look in looks if _is_single(look, cover, attributes)}
     report_new(notifications, attributes, single_ids=single_ids, now=now)
-    report_checked(context.looks.keys() & cover.by_alert.keys())
+    report_checked(checked_ids & cover.by_alert.keys())
 
 
-def _is_single(event: EventContext, cover: Cover, attributes: EventAttributes) -> bool:
+def _forget_seen_prices(wine_ids: Collection[str]) -> None:
+    run(FORGET_SEEN_PRICES, {"wines": list(wine_ids)}, keep_plan=False)
+
+
+def _is_single(look: Look, cover: Cover, attributes: EventAttributes) -> bool:
     """Returns whether nothing else can belong in the same email."""
-    if event.alert_id is not None:
-        return len(cover.by_alert.get(event.alert_id, ())) <= 1
-    if event.cause in (WineCause.ARRIVAL, WineCause.FIRST_IMPORT) and cover.site_has_searches:
+    if look.alert_id is not None:
+        return len(cover.by_alert.get(look.alert_id, ())) <= 1
+    if look.offer and look.offer.is_first_price and cover.site_has_searches:
         return False  # they find a new wine only once it is indexed
-    return not is_part_of_list(attributes.get(event.event.event_id, {}))
-
-
-def _split_at_corrections(messages: Sequence[Message]) -> Iterator[list[Message]]:
-    """Yields parts in which a correction comes before the other messages of its wine."""
-    part: list[Message] = []
-    for message in messages:
-        if message.type == WINE_CORRECTED and any(earlier.key == message.key for earlier in part):
-            yield part
-            part = []
-        part.append(message)
-    yield part
-
-
-def _lock_all_alerts(wine_ids: set[str]) -> None:
-    """Keeps the order of locks for a batch that is matched in parts."""
-    alerts = Alert.objects.filter(Q(wine__in=wine_ids) | Q(pk__in=alerts_covering(wine_ids).by_alert))
-    list(alerts.select_for_update(no_key=True).order_by("pk").values_list("pk"))
+    return not is_part_of_list(attributes.get(look.event_id, {}))
 
 
 def check_confirmation(message: Message) -> None:

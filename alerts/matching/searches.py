@@ -14,19 +14,18 @@ from django.utils import timezone
 
 from alerts import labels
 from alerts.cover.searches import list_covered, save_keys, searches_covering
-from alerts.decide.inputs import WineCause
+from alerts.decide.looks import Look, Occasion, read_look
 from alerts.decide.memories import MemoryWriter
-from alerts.decide.replay import Look, parse_event
 from alerts.eligibility import has_confirmed_address
 from alerts.events import CHECK_SEARCH, check_search_command
 from alerts.matching.looks import decide_and_report
 from alerts.models import Alert, AlertMatch, Decision, SearchKey
 from alerts.report.gathering import report_checked
 from jobs.lib.database import fetch_tuples
-from jobs.messages import Message
+from jobs.messages import Message, new_event_id
 from jobs.outbox import publish
 from jobs.queue.message_log import find_messages
-from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED, WINE_REINDEXED
+from pricing.events import WINE_INDEXED, WINE_REINDEXED
 from pricing.search.announcements import announce_noted
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
@@ -52,10 +51,11 @@ def match(messages: Sequence[Message]) -> None:
 
 
 def _take_unsearched() -> list[Message]:
+    """Gives each event a new ID, since its own has the decisions of the alerts for wines."""
     if not fetch_tuples("SELECT FROM alerts_unsearchedevent LIMIT 1"):
         return []
     messages = find_messages({event_id for (event_id,) in fetch_tuples(TAKE_UNSEARCHED)})
-    return [message for message in messages if CORRECTION_ATTRIBUTE not in message.attributes]
+    return [message._replace(event_id=new_event_id()) for message in messages]
 
 
 def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
@@ -64,8 +64,8 @@ def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
     checked_ids = {command.number("alert_id") for command in checks}
     active_ids = _lock_active(wines.keys() | checked_ids, now) if checks else set()
     covered_ids = set().union(*wines.values())
-    events = [parse_event(message) for message in of_wines if message.key in covered_ids]
-    decide_and_report(events, wines, {message.event_id: message.attributes for message in of_wines}, now=now)
+    looks = [read_look(message) for message in of_wines if message.key in covered_ids]
+    decide_and_report(looks, wines, {message.event_id: message.attributes for message in of_wines}, now=now)
     if commands := [command for command in checks if command.number("alert_id") in active_ids]:
         _check_searches(commands, now)
 
@@ -88,7 +88,7 @@ def _check_searches(commands: Sequence[Message], now: datetime) -> None:
         alert = alerts[command.number("alert_id")]
         wine_ids = list_covered(alert.saved_search, limit=WINES_PER_CHECK, after=str(command.body.get("after", "")))
         wines[alert.pk].update(wine_ids)
-        looks[alert.pk] = Look(command.event_id, WineCause.CHECK, alert_id=alert.pk)
+        looks[alert.pk] = Look(command.event_id, Occasion.CHECK, alert_id=alert.pk)
         if len(wine_ids) == WINES_PER_CHECK:
             publish([check_search_command(alert.pk, after=wine_ids[-1])])
         else:

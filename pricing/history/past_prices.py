@@ -33,18 +33,23 @@ class OfferHistory(NamedTuple):
     """An offer's prices and its changes of stock, oldest first, and the offer as it is now.
 
     The lists may be seconds behind `current`. Of the time before the period that was loaded, they have only the last
-    price and the lowest ones. `has_arrived`: its shop newly listed it, and we did not just get to know it.
+    price and the lowest ones. `arrived_at` is when its shop newly listed it, or None if we only got to know it.
     """
 
     prices: Sequence[ObservedPrice]
     stock_changes: Sequence[StockChange]
     current: ObservedPrice
     withdrawn_at: datetime | None = None
-    has_arrived: bool = False
+    arrived_at: datetime | None = None
 
     @property
     def key(self) -> OfferKey:
         return self.current.key
+
+    @property
+    def has_just_returned(self) -> bool:
+        """Returns whether an offer in stock had ended before its current price."""
+        return any(change.has_ended or change.at == self.current.at for change in self.stock_changes[-1:])
 
     def observations(self) -> list[ObservedPrice]:
         """Returns its prices, sell-outs and returns. A lapse from which it has returned is no gap."""
@@ -101,7 +106,7 @@ class PastPrices:
 
     def _first_prices_of_found_offers(self, *, after: datetime) -> list[tuple[datetime, Decimal]]:
         """A shop that we have only begun to read may have had its first price all along. So it reduces no wine."""
-        found = (offer for offer in self._offers if not offer.has_arrived and not offer.withdrawn_at)
+        found = (offer for offer in self._offers if not offer.arrived_at and not offer.withdrawn_at)
         firsts = (offer.prices[0] if offer.prices else offer.current for offer in found)
         return [(first.at, price) for first in firsts if first.at > after and (price := self._price_of(first))]
 

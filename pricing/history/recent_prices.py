@@ -39,14 +39,15 @@ FROM (
     WHERE (wine_id, merchant_id, terms) = (offer.wine_id, offer.merchant_id, offer.terms) ORDER BY observed_at, id
 ) change
 """
-HAS_ARRIVED = """
-SELECT true FROM pricing_arrival WHERE (wine_id, merchant_id, terms) = (offer.wine_id, offer.merchant_id, offer.terms)
+ARRIVED_AT = """
+SELECT arrived_at FROM pricing_arrival
+WHERE (wine_id, merchant_id, terms) = (offer.wine_id, offer.merchant_id, offer.terms)
 """
 # A row for each offer, with its history in arrays: that is faster to fetch than a row for each price.
 HISTORIES = f"""
 SELECT of_wine.* FROM unnest((SELECT %(wines)s::text[])) wanted (id), LATERAL (
     SELECT offer.wine_id, merchant_id, terms, offer.occurred_at, offer.price_usd, offer.native_price,
-           offer.native_currency, offer.withdrawn_at, ({HAS_ARRIVED}),
+           offer.native_currency, offer.withdrawn_at, ({ARRIVED_AT}),
            prices.times, prices.dollars, prices.amounts, prices.currencies, stock.*
     FROM pricing_anyoffer offer LEFT JOIN ({PRICES}) prices USING (merchant_id, terms), LATERAL ({STOCK_CHANGES}) stock
     WHERE offer.wine_id = wanted.id OFFSET 0
@@ -59,7 +60,7 @@ def load_histories(wine_ids: Collection[str], *, since: datetime) -> dict[str, l
     histories: dict[str, list[OfferHistory]] = defaultdict(list)
     values = {"wines": list(wine_ids), "since": since}
     for row in fetch_tuples(HISTORIES, values, using=router.db_for_read(PriceHistory)) if wine_ids else []:
-        wine_id, merchant_id, terms, at, price_usd, native_price, native_currency, withdrawn_at, has_arrived = row[:9]
+        wine_id, merchant_id, terms, at, price_usd, native_price, native_currency, withdrawn_at, arrived_at = row[:9]
         prices = zip(*row[9:13], strict=True) if row[9] else ()
         stock_changes = zip(*row[13:], strict=True) if row[13] else ()
         history = OfferHistory(
@@ -67,7 +68,7 @@ def load_histories(wine_ids: Collection[str], *, since: datetime) -> dict[str, l
             stock_changes=list(map(StockChange._make, stock_changes)),
             current=ObservedPrice(at, merchant_id, price_usd, native_price, native_currency, terms),
             withdrawn_at=withdrawn_at,
-            has_arrived=bool(has_arrived),
+            arrived_at=arrived_at,
         )
         histories[wine_id].append(history)
     return histories

@@ -19,6 +19,11 @@ def format_date(day: date) -> str:
     return date_format(day, "M j, Y" if current_format().is_month_first else "j M Y")
 
 
+def format_month(day: date, *, with_year: bool) -> str:
+    """Returns “March” or “March 2025”."""
+    return date_format(day, "F Y" if with_year else "F")
+
+
 def format_clock(at: datetime) -> str:
     """Returns “14:02” or “2:02 PM”."""
     return date_format(at, current_format().clock)

@@ -13,7 +13,7 @@ forgets nothing: it has each wine's whole past, and each alert remembers all off
 from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from fractions import Fraction
 from itertools import pairwise
 from typing import NamedTuple
@@ -62,7 +62,7 @@ def is_drop(cents: int, earlier: int | None) -> bool:
 class Past:
     """What some shops have done with one wine. All prices are in the alerts' currency, by today's rates."""
 
-    def __init__(self, changes: list[tuple[datetime, OfferChange]], rates: dict[str, Fraction]) -> None:
+    def __init__(self, changes: list[tuple[datetime, OfferChange]], rates: dict[date, Fraction]) -> None:
         self.rates = rates
         self.by_shop = defaultdict(list)
         for at, change in changes:
@@ -76,8 +76,11 @@ class Past:
         self.offer = min(self.in_stock.values(), key=lambda each: (self.cents(each), each.shop), default=None)
         self.best = self.offer and self.cents(self.offer)
 
-    def cents(self, change: OfferChange) -> int:
-        return round(change.cents * self.rates.get(change.currency, 1))
+    def cents(self, change: OfferChange, day: date = date.max) -> int:
+        if not change.currency:
+            return change.cents
+        rate_day = max((each for each in self.rates if each <= day), default=min(self.rates))
+        return round(change.cents * self.rates[rate_day])
 
     def periods(self, until: datetime) -> list[tuple[datetime, datetime, int | None]]:
         """Returns the start, the end and the best price of each period between two changes."""
@@ -118,7 +121,7 @@ class WineModel:
     known: OfferChange | None = None  # the price that a further drop is measured from
     emailed_at: datetime | None = None
     is_met: bool = False
-    waits_for_sale: bool = False
+    due_at: datetime | None = None  # while news or a sale waits
 
     def begin(self) -> None:
         """Takes note of the wine as it is when the alert is created."""
@@ -129,23 +132,25 @@ class WineModel:
 
     def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
         """Returns the reason of an email that is due now, if there is one."""
-        if self.news or self.waits_for_sale:
+        if self.due_at:
             lowered = list(past.in_stock.values())
-        self.waits_for_sale = False
         reason = self.notice(past, lowered, now)
         self.seen = past
-        is_snoozed = self.alert.snoozed_until is not None and now < self.alert.snoozed_until
-        if not reason or is_snoozed or not self._has_waited(reason, past, now):
-            self.waits_for_sale = bool(reason) and not self.news
+        if not reason:
+            self.due_at = self.due_at if self.news else None
             return ""
-        self.news, self.known, self.is_met = "", past.offer, True
+        is_snoozed = self.alert.snoozed_until is not None and now < self.alert.snoozed_until
+        self.due_at = self.alert.snoozed_until if is_snoozed else self._end_of_wait(reason, past, now)
+        if now < self.due_at:
+            return ""
+        self.news, self.due_at, self.known, self.is_met = "", None, past.offer, True
         self.emailed_at = self.heard_at = now
         return reason
 
-    def _has_waited(self, reason: str, past: Past, now: datetime) -> bool:
-        is_further_drop = self.alert.kind != "back" and self.is_further_drop(past.best, past)
-        period = WEEK if reason == "sale" else COOLDOWN
-        return self.emailed_at is None or is_further_drop or now - self.emailed_at >= period
+    def _end_of_wait(self, reason: str, past: Past, now: datetime) -> datetime:
+        if self.emailed_at is None or (self.alert.kind != "back" and self.is_further_drop(past.best, past)):
+            return now
+        return self.emailed_at + (WEEK if reason == "sale" else COOLDOWN)
 
     def is_further_drop(self, cents: int, past: Past) -> bool:
         return self.known is not None and is_drop(cents, past.cents(self.known))
@@ -153,11 +158,12 @@ class WineModel:
     def is_within(self, cents: int | None) -> bool:
         return cents is not None and (self.alert.target is None or cents <= self.alert.target)
 
-    def miss(self, past: Past) -> str:
-        """No offer meets the alert. News still stands if its offer has only lapsed."""
+    def miss(self, past: Past, now: datetime) -> str:
+        """No offer meets the alert. News that is due no longer stands, unless its offer has only lapsed."""
         self.is_met = False
-        if not any(self.is_within(past.cents(offer)) for offer in past.lapsed.values()):
-            self.news = ""
+        if self.news and self.due_at <= now:
+            has_lapsed = any(self.is_within(past.cents(offer)) for offer in past.lapsed.values())
+            self.news, self.due_at = (self.news, now + WEEK) if has_lapsed else ("", None)
         return ""
 
 
@@ -175,14 +181,14 @@ class PriceModel(WineModel):
         if not self.is_within(past.best):
             stands_in = any(self.is_within(past.cents(offer)) for offer in past.lapsed.values())
             self.was_outside |= self.is_met and past.best is not None and not stands_in
-            return self.miss(past)
+            return self.miss(past, now)
         lowered_to = min(map(past.cents, lowered), default=None)
         if not self.is_met and not self.news:
             reason = self._find_arrival(past, now)
             if reason and past.offer.currency and not self.is_within(lowered_to):
                 return ""  # an exchange rate has done it
             if reason and self._is_only_found(past):
-                self.known = past.offer
+                self.known = min(self.known or past.offer, past.offer, key=past.cents)
             else:
                 self.news = reason
             self.is_met, self.was_outside = not self.news, self.was_outside and bool(self.news)
@@ -191,7 +197,6 @@ class PriceModel(WineModel):
         return self._find_drop(past, lowered_to, now) if lowered_to else ""
 
     def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
-        self.had_news = bool(self.news or self.waits_for_sale)
         reason = super().look(past, lowered, now)
         self.was_outside &= not reason
         return reason
@@ -199,6 +204,9 @@ class PriceModel(WineModel):
     def _find_arrival(self, past: Past, now: datetime) -> str:
         if self.known is None:
             return "already within" if self.heard_at == now else "arrival"
+        lapsed = self.seen.lapsed.get(past.offer.shop)
+        if lapsed and self.is_within(past.cents(lapsed)) and not self.was_outside:
+            return ""
         since_heard = [period for period in past.periods(now) if period[1] > self.heard_at]
         if self.was_outside or any(cents and not self.is_within(cents) for _, _, cents in since_heard):
             return "crossing"
@@ -220,7 +228,7 @@ class PriceModel(WineModel):
         is_new_sale = is_drop(cents, usual) and began_at > self.heard_at
         if not (self.is_further_drop(cents, past) or is_new_sale):
             return ""
-        if not self.had_news and (past.offer.is_merged or self._is_only_found(past)):
+        if not self.due_at and (past.offer.is_merged or self._is_only_found(past)):
             self.known = min(self.known, past.offer, key=past.cents)
             return ""
         return "further drop" if self.is_further_drop(past.best, past) else "sale"
@@ -234,25 +242,30 @@ class LowModel(WineModel):
         if is_as_low and not self.news and past.offer.shop in self.seen.lapsed:
             self.is_met |= past.cents(self.seen.lapsed[past.offer.shop]) <= past.cents(self.known)
         if self.is_met and is_as_low:
-            is_lower = past.offer in lowered and not past.offer.is_merged and self.is_further_drop(past.best, past)
-            return "new low" if is_lower or (self.is_further_drop(past.best, past) and self.was_waiting) else ""
+            if not (lowered and self.is_further_drop(min(map(past.cents, lowered)), past)):
+                return ""
+            if past.offer.is_merged and not self.due_at:
+                self.known = past.offer
+                return ""
+            return "new low"
         if past.offer in lowered and self._is_low(past):
             self.is_met, self.news = False, "new low"
             return self.news
-        return self.miss(past)
-
-    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
-        self.was_waiting = self.waits_for_sale
-        return super().look(past, lowered, now)
+        return self.miss(past, now)
 
     def _is_low(self, past: Past) -> bool:
-        own = [change for _, change in past.by_shop[past.offer.shop]]
-        while own and own[-1][2:4] == past.offer[2:4]:
-            own.pop()
-        others = [change for shop, of in past.by_shop.items() if shop != past.offer.shop for _, change in of]
-        earlier = [past.cents(change) for change in (*own, *others) if change.cents]
-        is_old_and_unchanged = not own and past.offer.is_first_import and past.by_shop[past.offer.shop][0][0] < self.began_at
-        return bool(earlier) and past.best < min(earlier) and not past.offer.is_merged and not is_old_and_unchanged
+        own = list(past.by_shop[past.offer.shop])
+        while own and own[-1][1].cents == past.offer.cents:
+            since, _ = own.pop()
+        others = [each for shop, of_shop in past.by_shop.items() if shop != past.offer.shop for each in of_shop]
+        earlier = [(at, change) for at, change in (*own, *others) if change.cents and at < since]
+        is_lowest = all(past.best <= past.cents(change) for _, change in others if change.cents) and all(
+            past.cents(past.offer, day) < past.cents(change, day)
+            for at, change in earlier
+            for day in (at.date(), date.max)
+        )
+        is_only_found = past.offer.is_merged or (past.offer.is_first_import and since < self.began_at)
+        return bool(earlier) and is_lowest and not is_only_found
 
     def begin(self) -> None:
         self.began_at = self.heard_at
@@ -265,11 +278,16 @@ class StockModel(WineModel):
         self.is_met = self.seen.offer is not None
         self.known_lapses = set()
 
+    def resume(self, past: Past) -> None:
+        """Takes what has happened during a pause as known."""
+        self.is_met = past.offer is not None
+        self.known_lapses |= {shop for shop in past.lapsed if past.by_shop[shop][-1][0] > self.heard_at}
+
     def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
         is_confirmed_again = past.offer is not None and past.offer.shop in self.known_lapses
         self.known_lapses = (self.known_lapses | self.seen.in_stock.keys()) & past.lapsed.keys()
         if past.offer is None:
-            return self.miss(past)
+            return self.miss(past, now)
         if not self.is_met and not is_confirmed_again:
             self.news = "back in stock"
         self.is_met = not self.news
@@ -286,7 +304,7 @@ class StockModel(WineModel):
 class Reference:
     """All alerts of a site. Each method returns what their owners have to hear because of it."""
 
-    rates: dict[str, Fraction] = field(default_factory=dict)
+    rates: dict[date, Fraction] = field(default_factory=dict)  # of the one other currency
     models: dict[str, list[WineModel]] = field(default_factory=lambda: defaultdict(list))
     history: dict[str, list[tuple[datetime, OfferChange]]] = field(default_factory=lambda: defaultdict(list))
 
@@ -302,6 +320,9 @@ class Reference:
     def check(self, alert: ExpectedAlert, now: datetime) -> list[ExpectedReport]:
         """Compares today's prices with those that a new or resumed alert has last seen."""
         models = [(wine, model) for wine in alert.wines for model in self.models[wine] if model.alert is alert]
+        for wine, model in models:
+            if alert.kind == "back" and not (alert.is_paused or model.news):
+                model.resume(self._past(wine, alert))
         return [report for wine, model in models for report in self._look(wine, model, None, now)]
 
     def process(self, changes: list[OfferChange], now: datetime) -> list[ExpectedReport]:
@@ -318,7 +339,7 @@ class Reference:
             report
             for wine, shops in changed.items()
             for model in self.models[wine]
-            if is_merge or model.alert.shop in ("", *shops)
+            if (model.alert.kind != "low" if is_merge else model.alert.shop in ("", *shops))
             for report in self._look(wine, model, None if is_merge else lowered[wine], now)
         ]
 
@@ -327,7 +348,7 @@ class Reference:
         for wine, models in self.models.items():
             for model in models:
                 has_woken = model.alert.snoozed_until is not None and model.alert.snoozed_until <= now
-                if has_woken or model.news or model.waits_for_sale:
+                if has_woken or (model.due_at and model.due_at <= now):
                     reports += self._look(wine, model, None, now)
         for model in (model for models in self.models.values() for model in models):
             if model.alert.snoozed_until is not None and model.alert.snoozed_until <= now:

@@ -30,7 +30,7 @@ def offer(changes, *, at="A", has_arrived=True):
             prices.append(ObservedPrice(time, at, Decimal(change)))
             stock += [StockChange(time, has_ended=False)] if withdrawn_at else []
         withdrawn_at = time if change in (SOLD_OUT, LAPSED) else None
-    return OfferHistory(prices, stock, prices[-1], withdrawn_at, has_arrived)
+    return OfferHistory(prices, stock, prices[-1], withdrawn_at, prices[0].at if has_arrived else None)
 
 
 def past(*offers):

@@ -69,6 +69,7 @@ def _describe_wine(row: Notification) -> dict[str, object]:
         "offer": labels.offer(row),
         "merchant": row.merchant_name,
         "reason": labels.reason(row),
+        "history": labels.price_history(row),
         "facts": row.facts,
         "wine_url": labels.wine_url(row),
         "shop_url": labels.shop_url(row),

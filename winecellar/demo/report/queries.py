@@ -9,7 +9,7 @@ from decimal import Decimal
 
 from django.db.models import Count, QuerySet
 
-from alerts.decide.reasons import SUPERSEDED
+SUPERSEDED = ""
 from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL
 from alerts.models import Alert, Decision, Notification
 from jobs.lib.database import now

@@ -1,0 +1,232 @@
+"""Describes wines as they are now, by the offers that count for an alert. Similar alerts share the work. Pure."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
+from decimal import Decimal
+from functools import cache
+from itertools import takewhile
+from typing import NamedTuple
+
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, WineNow
+from alerts.decide.looks import Look, Occasion, OfferEvent
+from alerts.decide.lows import FindRates, is_new_low
+from pricing.history.past_prices import OfferHistory, PastPrices
+from pricing.money.conversion import Converter, CurrencyAmount, stated_price
+from pricing.offers.price_steps import ObservedPrice
+from pricing.shopper import OfferConditions, OfferKey, Shopper
+
+
+class StoredOffer(NamedTuple):
+    """An offer as it is in the database. `updated_at` is when we learnt of its last change."""
+
+    wine_id: str
+    conditions: OfferConditions
+    stated: CurrencyAmount
+    occurred_at: datetime
+    updated_at: datetime
+    event_id: str
+    withdrawn_at: datetime | None = None
+    is_lapsed: bool = False
+
+
+class Viewpoint(NamedTuple):
+    """What decides how an alert sees its wines. To one that `is_checked`, every price is new."""
+
+    shopper: Shopper
+    wine_ids: tuple[str, ...]
+    wants_lows: bool = False
+    low_days: int | None = None
+    is_checked: bool = False
+
+    @classmethod
+    def of(cls, terms: AlertTerms, shopper: Shopper, wine_ids: tuple[str, ...], *, is_checked: bool) -> Viewpoint:
+        return cls(shopper, wine_ids, terms.kind is AlertKind.LOW, terms.low_days, is_checked)
+
+
+class Market:
+    """The `offers` of some wines, by wine, and the `looks` of a batch at them. Their past is added where needed."""
+
+    def __init__(
+        self,
+        offers: Mapping[str, Sequence[StoredOffer]],
+        looks: Iterable[Look],
+        *,
+        converter: Converter,
+        find_rates: FindRates,
+        now: datetime,
+    ) -> None:
+        self.offers = offers
+        self.converter = converter
+        self.now = now
+        self.looks_by_wine: dict[str, list[Look]] = defaultdict(list)
+        self.looks_by_alert: dict[int, list[Look]] = defaultdict(list)
+        self.histories: dict[str, Sequence[OfferHistory]] = {}
+        self.price_events: dict[str, OfferEvent] = {}  # by the ID with which an offer names its price
+        self._find_rates = find_rates
+        self._described: dict[Viewpoint, WineNow] = {}
+        self._looks_for: dict[Viewpoint, list[Look]] = {}
+        for look in looks:
+            if look.alert_id is not None:
+                self.looks_by_alert[look.alert_id].append(look)
+            else:
+                self.looks_by_wine[look.wine_id].append(look)
+                self._add_price_event(look.offer)
+
+    def add_past(self, histories: Mapping[str, Sequence[OfferHistory]], events: Iterable[OfferEvent]) -> None:
+        """`events` are those of best offers, where the batch lacks them."""
+        self.histories |= histories
+        for event in events:
+            self._add_price_event(event)
+        self._described.clear()
+
+    def _add_price_event(self, event: OfferEvent | None) -> None:
+        if event is not None and event.price is not None:
+            first = self.price_events.get(event.price_event_id, event)
+            self.price_events[event.price_event_id] = first._replace(is_return=event.is_return)
+
+    def all_offers(self, wine_ids: Iterable[str] | None = None) -> list[StoredOffer]:
+        wanted = self.offers if wine_ids is None else wine_ids
+        return [offer for wine_id in wanted for offer in self.offers.get(wine_id, ())]
+
+    def stored(self, offer: OfferNow) -> StoredOffer:
+        return next(each for each in self.offers[offer.wine_id] if each.conditions.key == offer.key)
+
+    def counts(self, shopper: Shopper, wine_id: str, key: OfferKey) -> bool:
+        return any(
+            each.conditions.key == key and shopper.counts(each.conditions) for each in self.all_offers([wine_id])
+        )
+
+    def looks_for(self, viewpoint: Viewpoint) -> list[Look]:
+        """Returns the looks at these wines and at their offers that count: the best offer's, and then the latest."""
+        if viewpoint not in self._looks_for:
+            shopper, best = viewpoint.shopper, self.describe(viewpoint).best
+            looks = (look for wine_id in viewpoint.wine_ids for look in self.looks_by_wine.get(wine_id, ()))
+            counted = [look for look in looks if not look.offer or self.counts(shopper, look.wine_id, look.offer.key)]
+            self._looks_for[viewpoint] = sorted(counted[::-1], key=lambda look: _rank(look, best))
+        return self._looks_for[viewpoint]
+
+    def describe(self, viewpoint: Viewpoint) -> WineNow:
+        if viewpoint not in self._described:
+            self._described[viewpoint] = self._add_past_to(self._describe_offers(viewpoint), viewpoint)
+        return self._described[viewpoint]
+
+    def _describe_offers(self, viewpoint: Viewpoint) -> WineNow:
+        shopper, stored = viewpoint.shopper, self.all_offers(viewpoint.wine_ids)
+        counted = [offer for offer in stored if shopper.counts(offer.conditions)]
+        in_stock = [self._describe_offer(offer, viewpoint) for offer in counted if not offer.withdrawn_at]
+        lapsed = [self.converter.convert(offer.stated, shopper.currency) for offer in counted if offer.is_lapsed]
+        last = max(counted, key=lambda offer: (offer.updated_at, offer.withdrawn_at or offer.occurred_at), default=None)
+        of_shop = (offer for offer in stored if shopper.merchant_id in (None, offer.conditions.merchant_id))
+        return WineNow(
+            # At an equal price, an offer without special terms comes first.
+            offers=tuple(sorted(in_stock, key=lambda offer: (offer.price, offer.key.terms, offer.key.merchant_id))),
+            lapsed_price=min(lapsed, default=None),
+            has_sold_out=last is not None and last.withdrawn_at is not None and not last.is_lapsed,
+            has_other_offers=any(not offer.withdrawn_at for offer in of_shop),
+        )
+
+    def _describe_offer(self, offer: StoredOffer, viewpoint: Viewpoint) -> OfferNow:
+        key, currency = offer.conditions.key, viewpoint.shopper.currency
+        history = next((each for each in self.histories.get(offer.wine_id, ()) if each.key == key), None)
+        arrived_at = history.arrived_at if history else None
+        event = self._find_event(offer, has_arrived=arrived_at is not None)
+        return OfferNow(
+            wine_id=offer.wine_id,
+            key=key,
+            price=self.converter.convert(offer.stated, currency),
+            currency=currency,
+            occurred_at=offer.occurred_at,
+            changed_at=offer.updated_at,
+            event_id=offer.event_id,
+            is_lowered=viewpoint.is_checked or any(self._lowers(look, key) for look in self._looks_at(offer)),
+            origin=self._find_origin(offer, event, history),
+            old_price=self.converter.convert(event.old_price, currency) if event and event.old_price else None,
+            lapsed_at=event.lapsed_at if event else None,
+            arrived_at=arrived_at,
+        )
+
+    def _find_event(self, offer: StoredOffer, *, has_arrived: bool) -> OfferEvent | None:
+        """Returns the event of its price. If the batch has put it on sale at another price, that is the news."""
+        own = self.price_events.get(offer.event_id)
+        for look in self._looks_at(offer):
+            event = look.offer and self.price_events.get(look.offer.price_event_id)
+            if event is None or event is own or event.key != offer.conditions.key:
+                continue
+            if event.is_return:
+                return event._replace(old_price=event.old_price or event.price)
+            if event.is_first_price and has_arrived:
+                return event
+        return own
+
+    def _looks_at(self, offer: StoredOffer) -> Sequence[Look]:
+        return self.looks_by_wine.get(offer.wine_id, ())
+
+    def _lowers(self, look: Look, key: OfferKey) -> bool:
+        """After a correction, and to a search that finds the wine only now, every price is new."""
+        event = look.offer
+        if event is None:
+            return True
+        if event.key != key or event.price is None:
+            return False
+        if event.is_return or event.old_price is None:
+            return True
+        return event.price.amount < self.converter.convert(event.old_price, event.price.currency)
+
+    def _find_origin(self, offer: StoredOffer, event: OfferEvent | None, history: OfferHistory | None) -> PriceOrigin:
+        reindexed = [look.new_price_ids for look in self._looks_at(offer) if look.new_price_ids is not None]
+        if reindexed and not any(offer.event_id in new_ids for new_ids in reindexed):
+            return PriceOrigin.INDEX
+        if event is None:  # it is older than the log, or the offer was loaded without one
+            is_corrected = any(look.occasion is Occasion.CORRECTION for look in self._looks_at(offer))
+            return PriceOrigin.CORRECTION if is_corrected else PriceOrigin.CHANGE
+        if event.is_correction or event.wine_id != offer.wine_id:
+            return PriceOrigin.CORRECTION
+        if event.is_first_price:
+            return PriceOrigin.ARRIVAL if history and history.arrived_at else PriceOrigin.FIRST_IMPORT
+        return PriceOrigin.RETURN if event.is_return or (history and history.has_just_returned) else PriceOrigin.CHANGE
+
+    def _add_past_to(self, wine: WineNow, viewpoint: Viewpoint) -> WineNow:
+        best, shopper = wine.best, viewpoint.shopper
+        if best is None or not self.histories.keys() >= set(viewpoint.wine_ids):
+            return wine
+        if not viewpoint.wants_lows:
+            return wine._replace(past=self.past(shopper, best.wine_id))
+        pasts = {wine_id: self.past(shopper, wine_id) for wine_id in viewpoint.wine_ids}
+        before = takewhile(lambda look: look.event_id != best.event_id, self.looks_by_wine.get(best.wine_id, ()))
+        events = (look.offer for look in before if look.offer and look.offer.price_event_id != best.event_id)
+        recent = [event.price for event in events if event.price and self.counts(shopper, event.wine_id, event.key)]
+        is_low = is_new_low(best, pasts, recent, viewpoint.low_days, self.converter, self._find_rates)
+        return wine._replace(past=pasts[best.wine_id], is_new_low=is_low)
+
+    def past(self, shopper: Shopper, wine_id: str) -> PastPrices:
+        """Returns the best prices of a wine whose history has been added."""
+        counted = {offer.conditions.key for offer in self.all_offers([wine_id]) if shopper.counts(offer.conditions)}
+        convert = cache(self.converter.convert)
+
+        def price_of(observed: ObservedPrice) -> Decimal | None:
+            if observed.price_usd is None:
+                return None
+            return convert(stated_price(observed), shopper.currency)
+
+        histories = [offer for offer in self.histories[wine_id] if offer.key in counted]
+        return PastPrices(histories, price_of, now=self.now)
+
+    def best_price_before(self, shopper: Shopper, wine_id: str) -> Decimal | None:
+        """Returns a wine's best price before the events of the batch."""
+        prices = {
+            offer.conditions.key: None if offer.withdrawn_at else offer.stated for offer in self.all_offers([wine_id])
+        }
+        for look in reversed(self.looks_by_wine.get(wine_id, ())):
+            if look.offer and look.offer.price:
+                prices[look.offer.key] = None if look.offer.is_return else look.offer.old_price
+        counted = (price for key, price in prices.items() if price and self.counts(shopper, wine_id, key))
+        return min((self.converter.convert(price, shopper.currency) for price in counted), default=None)
+
+
+def _rank(look: Look, best: OfferNow | None) -> tuple[bool, ...]:
+    """Puts a correction first, and then the event that has set the best price."""
+    has_set_price = best is not None and look.event_id == best.event_id
+    return look.occasion is not Occasion.CORRECTION, not has_set_price, not look.is_about(best), look.offer is None
