@@ -252,7 +252,7 @@ def notify_again(alert: Alert) -> str:
         wine = "a wine"
     elif alert.any_vintage:
         wine = "a vintage"
-    drop_or_return = f"falls {percent} below this price or its usual one, or is back after a month out of stock"
+    drop_or_return = f"drops another {percent}, goes on sale, or is back after a month out of stock"
     if alert.kind == Alert.Kind.ANY:
         return f"We’ll email you whenever {wine} arrives, {drop_or_return}."
     target = "your price" if alert.percent is None else "the target"
@@ -531,11 +531,11 @@ def price_history(notification: Notification) -> str:
     facts, currency = notification.facts, notification.currency
     parts = [NO_USUAL_PRICE] if facts.lacks_usual else []
     if facts.usual:
-        parts.append(f"usually {format_money(load_amount(facts.usual), currency)}")
+        parts.append(f"usually {format_price(load_amount(facts.usual), currency)}")
     if facts.lowest and facts.lowest_on:
         lowest = load_amount(facts.lowest)
         is_long_ago = notification.created_at.date() - facts.lowest_on > MONTH_NEEDS_YEAR_AFTER
-        earlier = f"lowest {format_money(lowest, currency)} in {format_month(facts.lowest_on, with_year=is_long_ago)}"
+        earlier = f"lowest {format_price(lowest, currency)} in {format_month(facts.lowest_on, with_year=is_long_ago)}"
         parts.append(LOWEST_SO_FAR if notification.new_price < lowest else earlier)
     return "; ".join(parts)
 

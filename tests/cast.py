@@ -6,6 +6,7 @@ from typing import Any
 
 from allauth.mfa.totp.internal.auth import TOTP, generate_totp_secret
 from django.db import transaction
+from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.outbox import publish
@@ -103,6 +104,7 @@ def price(
                 "occurred_at": event.occurred_at,
                 "event_id": event.event_id,
                 "seen_at": event.occurred_at,
+                "updated_at": timezone.now(),
             },
         )
         publish([event.as_message()])

@@ -240,7 +240,7 @@ PAGE_MISSING_NOTICE = timedelta(days=14)  # the user gets an email when a bottle
 # --- Alerts ---------------------------------------------------------------------------------------------------
 
 ALERTS_PER_USER = 5_000  # the most alerts that one user can have
-# An alert reports a wine whose best price is this far below its highest since the last email.
+# An alert reports a wine whose best price is this far below its usual price, or below the last email.
 ALERT_FURTHER_FALL = Decimal("0.05")
 # The minimum time before the same notification is repeated. Prices that flip back and forth do so within a working day.
 ALERT_COOLDOWN = timedelta(minutes=env.number("ALERT_COOLDOWN_MINUTES", default=360))

@@ -59,7 +59,7 @@ class OfferEvent(NamedTuple):
 class Look(NamedTuple):
     """With `alert_id` it is for all wines of that alert, and otherwise for all alerts of its wine.
 
-    With `new_price_ids`, only the offers of these events can be news. `asked_at` is when a check was published.
+    With `new_price_ids`, only the offers of these events can be news, and those that have changed since `asked_at`.
     """
 
     event_id: str
@@ -69,6 +69,12 @@ class Look(NamedTuple):
     offer: OfferEvent | None = None
     new_price_ids: frozenset[str] | None = None
     asked_at: datetime | None = None
+
+    def only_finds(self, event_id: str, changed_at: datetime) -> bool:
+        """Returns whether search has merely learnt that an offer of this event and time fits."""
+        if self.new_price_ids is None or self.asked_at is None:
+            return False
+        return event_id not in self.new_price_ids and changed_at < self.asked_at
 
     def is_about(self, offer: OfferNow | None) -> bool:
         return bool(offer and self.offer and (self.wine_id, self.offer.key) == (offer.wine_id, offer.key))
@@ -87,7 +93,8 @@ def read_look(message: Message) -> Look:
         return Look(message.event_id, Occasion.COVERED, message.key)
     if message.type == WINE_REINDEXED:
         new_price_ids = frozenset(message.body.get("price_event_ids", ()))
-        return Look(message.event_id, Occasion.COVERED, message.key, new_price_ids=new_price_ids)
+        look = Look(message.event_id, Occasion.COVERED, message.key)
+        return look._replace(new_price_ids=new_price_ids, asked_at=message.published_at)
     offer = read_offer_event(message)
     occasion = Occasion.CORRECTION if offer.is_correction else Occasion.OFFER
     return Look(message.event_id, occasion, offer.wine_id, offer=offer)

@@ -105,7 +105,8 @@ class Market:
             shopper, best = viewpoint.shopper, self.describe(viewpoint).best
             looks = (look for wine_id in viewpoint.wine_ids for look in self.looks_by_wine.get(wine_id, ()))
             counted = [look for look in looks if not look.offer or self.counts(shopper, look.wine_id, look.offer.key)]
-            self._looks_for[viewpoint] = sorted(counted[::-1], key=lambda look: _rank(look, best))
+            counted.reverse()
+            self._looks_for[viewpoint] = sorted(counted, key=lambda look: _rank(look, best))
         return self._looks_for[viewpoint]
 
     def describe(self, viewpoint: Viewpoint) -> WineNow:
@@ -176,8 +177,7 @@ class Market:
         return event.price.amount < self.converter.convert(event.old_price, event.price.currency)
 
     def _find_origin(self, offer: StoredOffer, event: OfferEvent | None, history: OfferHistory | None) -> PriceOrigin:
-        reindexed = [look.new_price_ids for look in self._looks_at(offer) if look.new_price_ids is not None]
-        if reindexed and not any(offer.event_id in new_ids for new_ids in reindexed):
+        if any(look.only_finds(offer.event_id, offer.updated_at) for look in self._looks_at(offer)):
             return PriceOrigin.INDEX
         if event is None:  # it is older than the log, or the offer was loaded without one
             is_corrected = any(look.occasion is Occasion.CORRECTION for look in self._looks_at(offer))

@@ -100,9 +100,12 @@ class Past:
         total = sum((length for _, length, _ in periods), timedelta(0))
         if total < FORTNIGHT:
             return None
-        for usual in sorted({cents for cents, _, _ in periods}):
-            if 2 * sum((length for cents, length, _ in periods if cents <= usual), timedelta(0)) >= total:
-                return usual, max(end for cents, _, end in periods if not is_drop(cents, usual))
+        time_at_or_below = {
+            price: sum((length for cents, length, _ in periods if cents <= price), timedelta(0))
+            for price, _, _ in periods
+        }
+        usual = min(price for price, time in time_at_or_below.items() if 2 * time >= total)
+        return usual, max(end for cents, _, end in periods if not is_drop(cents, usual))
 
     def _unseen_at(self, time: datetime) -> list[int]:
         """A shop that we only got to know later may have had its first price all along."""

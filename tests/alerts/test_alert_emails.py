@@ -48,6 +48,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
     settings.SITE_URL = "https://cellar.example"
     price_alert = alert("160.00")
     price("189.00", minutes=-30 * 24 * 60)
+    drain()
     event = price("154.00", minutes=1)
     drain()
     message = only_mail()
@@ -61,13 +62,13 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
         assert "https://cellar.example/wines/wn_4417/shop?at=Merchant+X" in text
         assert "https://cellar.example/wines/wn_4417" in text
         assert f"https://cellar.example/alerts/{price_alert.pk}" in text
-    assert "Previous price: $189.00 (now 18.5% less) Your price: $160.00 Record low: Yes," in " ".join(
+    assert "Previous price: $189.00 (now 18.5% less) Your price: $160.00 Price history: Usually" in " ".join(
         part(message, "plain").split()
     )
     assert rows(part(message, "html")) == [
         ["Previous price", "$189.00 (now 18.5% less)"],
         ["Your price", "$160.00"],
-        ["Record low", "Yes, this is the lowest price in our 30 days of records"],
+        ["Price history", "Usually $154.00; this is the lowest price we’ve seen"],
         ["Since", "14 Mar 2026, 9:13 AM UTC"],
         ["Last seen", "14 Mar 2026"],
     ]

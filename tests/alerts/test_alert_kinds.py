@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from alerts import scheduled_jobs, services
 from alerts.decide import candidates
-from alerts.models import Alert, Decision, Notification, SeenPrice
+from alerts.models import Alert, Decision, Notification
 from alerts.services import AlertRefusedError, AlertRequest
 from jobs.worker.process.worker import drain
 from pricing.models import ExchangeRate, HeldPrice
@@ -120,7 +120,6 @@ def test_an_offer_that_returns_is_converted_at_the_rate_of_that_day_in_any_batch
 def test_a_first_check_before_an_offer_ends_and_returns_has_the_time_of_the_offer() -> None:
     observe_price("110.00", 0)
     run_matching()
-    SeenPrice.objects.all().delete()  # as for an offer that was loaded without an event
     first_check(alert("120.00", state="pending"))
     offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + DAY, why="", now=NOW)
     observe_price("110.00", 2)
@@ -259,16 +258,17 @@ def test_a_return_during_the_cooldown_is_emailed_when_that_ends_if_the_wine_is_s
     run_matching()
     assert len(list_notifications(one)) == 1
     withdraw_offer(1)
+    run_matching()
     observe_price("154.00", 2)
     run_matching()
     one.refresh_from_db()
-    assert (len(list_notifications(one)), one.state) == (1, "fired")
+    assert (len(list_notifications(one)), one.state) == (1, "armed")
     assert one.last_notified_at is not None
     assert one.recheck_at == one.last_notified_at + timedelta(hours=6)
     scheduled_jobs.end_snoozes(make_run())
     run_matching()
     assert len(list_notifications(one)) == 1, "the cooldown has not ended"
-    Alert.objects.filter(pk=one.pk).update(recheck_at=timezone.now())
+    Alert.objects.update(recheck_at=timezone.now(), last_notified_at=timezone.now() - timedelta(hours=6))
     scheduled_jobs.end_snoozes(make_run())
     run_matching()
     one.refresh_from_db()
@@ -283,9 +283,13 @@ def test_a_return_during_the_cooldown_is_not_emailed_if_the_wine_has_sold_out_ag
     observe_price("154.00", 0)
     run_matching()
     withdraw_offer(1)
+    run_matching()
     observe_price("154.00", 2)
     run_matching()
     withdraw_offer(3)
+    run_matching()
+    assert Alert.objects.filter(recheck_at__isnull=False).update(recheck_at=timezone.now()) == 1
+    scheduled_jobs.end_snoozes(make_run())
     run_matching()
     one.refresh_from_db()
     assert (one.state, one.recheck_at) == ("armed", None)

@@ -15,7 +15,7 @@ from jobs.worker.process.worker import drain
 from pricing.history import price_drops
 from pricing.models import ExchangeRate
 from pricing.money.amounts import format_money
-from tests.alerts.market import CURRENCIES, ask, emails, page, plain, sell, sell_out, set_rates, subjects
+from tests.alerts.market import CURRENCIES, ask, emails, moment, page, plain, sell, sell_out, set_rates, subjects
 from tests.cast import person, wine
 from tests.soak import number
 from winecellar.cellars.models import Bottle, Cellar
@@ -144,7 +144,7 @@ def test_a_converted_drop_is_emailed_if_a_small_rise_overtakes_it():
     assert subjects() == ["Ch. Montrose 2016 is ≈ €110.00 (£93.50) at Shop GB, below your €120.00"]
 
 
-def test_an_email_compares_with_one_earlier_price():
+def test_an_email_about_a_further_drop_names_no_earlier_price():
     sell("DE", "45.00", days_ago=3)
     ask(kind=LOW)
     for amount in ("43.00", "42.00", "40.00"):
@@ -152,7 +152,8 @@ def test_an_email_compares_with_one_earlier_price():
         sell("DE", amount)
     [email] = emails()
     assert sent == []
-    assert set(re.findall(r"€[0-9.]+[0-9]", email.body)) == {"€40.00", "€43.00"}
+    assert set(re.findall(r"€[0-9.]+[0-9]", email.body)) == {"€40.00"}
+    assert plain(email.subject).endswith("down 7% since your last alert")
 
 
 def test_an_email_for_two_alerts_compares_with_one_earlier_price_too():
@@ -167,23 +168,27 @@ def test_an_email_for_two_alerts_compares_with_one_earlier_price_too():
 
 
 @pytest.mark.parametrize(
-    ("amount", "answer"),
-    [("29.00", "Yes, this is the lowest"), ("30.00", "It matches the lowest"), ("31.00", "No, we’ve seen a lower")],
+    ("amount", "lowest"),
+    [
+        ("29.00", "this is the lowest price we’ve seen"),
+        ("30.00", "lowest €30.00 in {}"),
+        ("31.00", "lowest €30.00 in {}"),
+    ],
 )
-def test_an_email_says_whether_the_price_is_a_record_low(amount, answer):
+def test_an_email_says_what_is_usual_and_what_was_lowest(amount, lowest):
     sell("DE", "30.00", days_ago=200)
     sell("DE", "40.00", days_ago=100)
     ask("35")
     assert subjects() == []
     sell("DE", amount)
     [email] = emails()
-    assert f"Record low: {answer}" in email.body
+    assert f"Price history: Usually €40.00; {lowest.format(f'{moment(200):%B}')}\n" in email.body
 
 
 @pytest.mark.parametrize(
-    ("days", "rows"), [(0, []), (6, []), (7, ["Yes, this is the lowest price in our 7 days of records"])]
+    ("days", "history"), [(13, "No usual price yet"), (15, "Usually €45.00; this is the lowest price we’ve seen")]
 )
-def test_a_record_low_needs_a_week_of_prices_that_count_and_names_their_period(days, rows):
+def test_a_usual_price_needs_two_weeks_of_prices_that_count(days, history):
     sell("GB", "20.00", terms="in_bond", days_ago=300)
     sell("DE", "45.00", days_ago=days)
     sell("DE", "40.00")
@@ -191,7 +196,7 @@ def test_a_record_low_needs_a_week_of_prices_that_count_and_names_their_period(d
     assert subjects() == []
     sell("DE", "30.00")
     [email] = emails()
-    assert re.findall("Record low: (.*)", email.body) == rows
+    assert re.findall("Price history: (.*)", email.body) == [history]
 
 
 def test_a_weekly_summary_has_the_shops_amounts_and_no_drop_by_the_rate():

@@ -19,9 +19,13 @@ from winecellar.templatetags.cellar import in_money
         (
             "threshold",
             "We’ll email you each time this wine reaches your price, "
-            "and if it then drops by 5%, or is back after a month out of stock.",
+            "and if it then drops another 5%, goes on sale, or is back after a month out of stock.",
         ),
-        ("any", "We’ll email you whenever this wine arrives, drops by 5%, or is back after a month out of stock."),
+        (
+            "any",
+            "We’ll email you whenever this wine arrives, "
+            "drops another 5%, goes on sale, or is back after a month out of stock.",
+        ),
     ],
 )
 def test_only_alerts_about_prices_promise_an_email_at_a_further_drop(kind: str, text: str) -> None:

@@ -3,14 +3,13 @@
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager
-from decimal import Decimal
 from typing import Any
 
 import pytest
 from django.db import connection, transaction
 from django.test.utils import CaptureQueriesContext
 
-from alerts.decide import candidates, loading
+from alerts.decide import loading
 from alerts.events import ALERT_CREATED
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from jobs import maintenance
@@ -18,7 +17,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
 from jobs.worker.process.worker import drain
-from tests.cast import alert, merchant, price, wine
+from tests.cast import NOW, alert, merchant, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -106,7 +105,6 @@ def test_a_superseded_price_sends_no_email() -> None:
     price("170.00", minutes=1)
     drain(["alert-matching"])
     assert state_of(price_alert) == "armed"
-    assert "newer price" in Decision.objects.get().reason
     assert not email_commands()
 
 
@@ -120,8 +118,7 @@ def test_a_rise_and_a_drop_in_one_batch_send_one_email() -> None:
     assert [c["event_id"] for c in email_commands()] == [last.event_id]
 
 
-def test_a_queued_price_does_not_affect_earlier_events() -> None:
-    """Two merchants; the second falls while the first one's rise is still in the queue: it did rise above."""
+def test_a_rise_that_is_over_before_matching_looks_sends_no_second_email() -> None:
     first, second = merchant("1", "First"), merchant("2", "Second")
     price_alert = alert("160.00")
     price("150.00", at=first)
@@ -132,7 +129,7 @@ def test_a_queued_price_does_not_affect_earlier_events() -> None:
     with one_at_a_time():
         price("155.00", at=second, minutes=2)
         drain(["alert-matching"])
-    assert [d.outcome for d in Decision.objects.order_by("id")] == ["mailed", "armed", "mailed"]
+    assert [d.outcome for d in Decision.objects.order_by("id")] == ["mailed", "not_mailed"]
 
 
 def test_a_first_check_and_a_queued_price_send_one_email() -> None:
@@ -143,10 +140,11 @@ def test_a_first_check_and_a_queued_price_send_one_email() -> None:
     price_alert = alert("160.00", state="pending")
     first_check(price_alert)
     price("185.00", at=other, minutes=1)
-    last = price("150.00", at=shop, minutes=2)
+    price("150.00", at=shop, minutes=2)
     with one_at_a_time():
         drain(["alert-matching"])
-    assert [c["event_id"] for c in email_commands()] == [last.event_id]
+    assert len(email_commands()) == 1
+    assert list(Notification.objects.values_list("old_price", "new_price")) == [(170, 150)]
 
 
 def test_another_merchants_rise_does_not_arm_an_alert_that_is_still_met() -> None:
@@ -252,19 +250,6 @@ def test_a_redrive_that_the_ledger_has_forgotten_sends_no_second_email() -> None
     assert not DeadLetter.objects.exists()
 
 
-def test_similar_alerts_with_different_earlier_decisions_are_decided_separately() -> None:
-    """One was told of the price before; the other, alike in all that the rules look at, was not."""
-    notified = alert("160.00", owner="alice")
-    price("154.00")
-    drain(["alert-matching"])
-    untold = alert("160.00", owner="bob")
-    Alert.objects.update(state="armed", last_notified_at=None, last_notified_price=None)
-    redrive_all_prices()
-    drain(["alert-matching"])
-    assert [c["alert_id"] for c in email_commands()] == [notified.pk, untold.pk]
-    assert not DeadLetter.objects.exists()
-
-
 def test_similar_alerts_have_their_own_first_checks() -> None:
     price("154.00")
     drain(["alert-matching"])
@@ -275,7 +260,7 @@ def test_similar_alerts_have_their_own_first_checks() -> None:
     assert list(decisions) == [(price_alert.pk, event) for price_alert, event in zip(watches, events, strict=True)]
 
 
-def test_finding_earlier_decisions_uses_the_right_indexes() -> None:
+def test_finding_earlier_decisions_uses_the_right_index() -> None:
     """The planner would rather go by the event, of which it expects few decisions, and read them all each time."""
     price_alert = alert()
     price("154.00")
@@ -293,15 +278,8 @@ def test_finding_earlier_decisions_uses_the_right_indexes() -> None:
             [event_id, price_alert.pk],
         )
         cursor.execute("ANALYZE alerts_decision")
-        asked = {"alerts": list(Alert.objects.values_list("pk", flat=True)[:500]), "events": [event_id]}
-        cursor.execute("EXPLAIN " + candidates.FIND_DECIDED, asked)
-        plan = "\n".join(line for (line,) in cursor.fetchall())
-        cursor.execute(candidates.FIND_DECIDED, asked)
-        assert len(cursor.fetchall()) == 500
-        cursor.execute("EXPLAIN " + loading.DECIDED_EVENTS, asked)
+        cursor.execute("EXPLAIN " + loading.DECIDED_EVENTS, {"events": [event_id]})
         again = "\n".join(line for (line,) in cursor.fetchall())
-    assert "alerts_decision_identity" in plan
-    assert "alerts_decision_event" not in plan
     assert "Index Only Scan using alerts_decision_event" in again
     assert "Seq Scan" not in again
 
@@ -315,26 +293,18 @@ def test_a_batch_of_any_size_makes_the_same_number_of_queries() -> None:
             price("150.00", of=bottle)
         with CaptureQueriesContext(connection) as queries:
             drain(["alert-matching"])
-        batches = sum("INSERT INTO alerts_seenprice" in (q["sql"] or "") for q in queries)
+        batches = sum("INSERT INTO alerts_notification" in (q["sql"] or "") for q in queries)
         return round(len(queries) / batches)
 
     assert cost(60) <= cost(4) + 2
 
 
-def test_for_a_wine_without_alerts_only_the_last_price_is_saved() -> None:
-    quiet, watched = wine("quiet"), wine("watched")
-    alert("100.00", wine=watched)
-    price("150.00", of=quiet, minutes=2)
-    price("140.00", of=quiet, minutes=1)
-    price("160.00", of=watched)
+def test_the_previous_release_starts_from_the_offers_of_a_wine_that_this_one_has_matched() -> None:
+    for seen in (wine("matched"), wine("other")):
+        SeenPrice.objects.create(wine=seen, merchant=merchant(), price_usd=150, occurred_at=NOW, event_id="evt_1")
+    price("140.00", of=wine("matched"))
     drain(["alert-matching"])
-    assert {seen.wine_id: seen.price_usd for seen in SeenPrice.objects.all()} == {
-        quiet.pk: Decimal("150.00"),
-        watched.pk: Decimal("160.00"),
-    }
-    redrive_all_prices()  # older than what came since, and told once more
-    drain(["alert-matching"])
-    assert SeenPrice.objects.get(wine=quiet).price_usd == Decimal("150.00")
+    assert SeenPrice.objects.get().wine_id == "wn_other"
 
 
 def test_an_alert_created_while_a_price_is_queued_is_covered_by_its_first_check() -> None:

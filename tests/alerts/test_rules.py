@@ -2,44 +2,112 @@
 
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from types import SimpleNamespace
 
 import pytest
 
 from alerts.decide import reasons
-from alerts.decide.inputs import (
-    AlertKind,
-    AlertTerms,
-    OfferAfterEvent,
-    RepeatRules,
-    WineCause,
-    WineMemory,
-    WineSituation,
-)
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, RepeatRules, WineMemory, WineNow
+from alerts.decide.memories import StoredMemory
 from alerts.decide.rules import DecisionOutcome, decide
+from pricing.history.past_prices import OfferHistory, PastPrices
+from pricing.money.conversion import Converted, Converter
+from pricing.offers.price_steps import ObservedPrice, in_dollars
+from pricing.shopper import OfferKey
+from tests.alerts.histories import WINE, A, B
+from tests.alerts.reference import ExpectedAlert, OfferChange
+from tests.alerts.site_in_memory import SiteInMemory
 
 NOW = datetime(2026, 3, 14, 9, 12, tzinfo=UTC)
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
 RULES = RepeatRules(further_fall=Decimal("0.05"), cooldown=6 * HOUR)
 EMAILED, NOT_EMAILED, ARMED = DecisionOutcome.EMAILED, DecisionOutcome.NOT_EMAILED, DecisionOutcome.ARMED
-CHECK, SOLD_OUT = WineCause.CHECK, WineCause.SOLD_OUT
 # The target is 160 and the last email was about 154. 146.30 is 5% below that.
 WAITING = WineMemory()
-MET = WineMemory(is_met=True, highest=Decimal(154), emailed_price=Decimal(154), emailed_at=NOW - DAY)
+MET = WineMemory(is_met=True, emailed_price=Decimal(154), emailed_at=NOW - DAY, offer_id="evt_1")
+RISEN = MET._replace(is_met=False, noted_price=Decimal(170), offer_id="")
 PRICED = ("threshold", "percent")
 
 
+def emailed(prices, *, target=None, created_on=0):
+    """Returns the day and the price of each email. `prices` are by day: shop A's, or a shop and its price."""
+    site, sent = SiteInMemory(SimpleNamespace(now=NOW)), []
+    site.set_rate(Decimal(1))
+    for day in range(max(prices) + 10):
+        site.clock.now = NOW + day * DAY
+        if day in prices:
+            shop, price = prices[day] if isinstance(prices[day], tuple) else (A, prices[day])
+            site.send(OfferChange(WINE, shop, price and price * 100), site.clock.now)
+        site.clock.now += HOUR
+        if day == created_on:
+            site.create_alert(ExpectedAlert("alice", [WINE], target and target * 100))
+        site.wake()
+        sent += [(day, cents // 100) for _, _, cents in site.take_emails()]
+    return sent
+
+
+@pytest.mark.parametrize(
+    "prices",
+    [
+        pytest.param({0: 40, 30: 44, 37: 40}, id="raised for a week"),
+        pytest.param({0: 150, 30: 200, 40: 180}, id="dearer than at first"),
+        pytest.param({0: 40, 1: (B, 52), 30: None, 37: 40}, id="a dearer shop stood in"),
+        pytest.param({0: 40, 30: 48, 31: 40}, id="one wrong list"),
+        pytest.param({0: 40, 1: 44, 8: 40}, id="hardly any history"),
+    ],
+)
+def test_a_fake_sale_is_no_news(prices):
+    assert emailed(prices) == []
+
+
+@pytest.mark.parametrize(
+    ("prices", "expected"),
+    [
+        pytest.param({0: 40, 30: 30, 35: 40, 50: 30, 55: 40, 70: 32}, [(30, 30), (50, 30), (70, 32)], id="three sales"),
+        pytest.param({0: 40, 30: 30, 40: 31, 50: 29}, [(30, 30)], id="each once"),
+        pytest.param({0: 40, 30: 30, 31: 40, 32: 33}, [(30, 30), (37, 33)], id="at most once a week"),
+        pytest.param({0: 40, 30: 30, 31: 40, 32: 33, 36: 40}, [(30, 30)], id="if it still stands"),
+        pytest.param({0: 40, 30: 30, 31: 40, 32: 28}, [(30, 30), (32, 28)], id="below the last email"),
+        pytest.param({0: 100, 1: 98, 2: 96, 3: 95, 4: 91, 5: 90}, [(3, 95), (5, 90)], id="in small steps"),
+        pytest.param({0: 100, 1: 120, 80: 114}, [(80, 114)], id="a new usual price"),
+        pytest.param({0: 100, 1: 120, 80: 115}, [], id="less than 5%"),
+    ],
+)
+def test_sales_and_further_drops_are_news(prices, expected):
+    assert emailed(prices) == expected
+    assert emailed(prices, target=300) == [(0, prices[0]), *expected]
+
+
+def test_a_sale_that_is_on_when_the_alert_is_created_is_no_news():
+    assert emailed({0: 40, 30: 30, 33: 29, 40: 40, 50: 31}, created_on=31) == [(50, 31)]
+
+
+def test_each_price_that_comes_down_to_the_target_is_news_even_if_it_is_the_usual_one():
+    assert emailed({0: 98, 40: 130, 41: 110, 42: 98, 43: 101, 44: 100}, target=100) == [(0, 98), (42, 98), (44, 100)]
+
+
+@pytest.mark.parametrize(("days", "expected"), [(29, []), (30, [(31, 105)])])
+def test_a_return_is_news_after_a_month(days, expected):
+    prices = {0: 100, 1: None, 1 + days: 105}
+    assert emailed(prices) == expected
+    assert emailed(prices, target=110) == [(0, 100), *expected]
+    assert emailed(prices, target=100) == [(0, 100)]
+
+
 def terms(kind, **fields):
-    return AlertTerms(
-        AlertKind(kind), **{"currency": "USD", "target": Decimal(160) if kind in PRICED else None} | fields
-    )
+    return AlertTerms(AlertKind(kind), "USD", Decimal(160) if kind in PRICED else None, **fields)
 
 
-def wine(price, cause=WineCause.NEW_PRICE, **fields):
-    """Returns a wine whose shop has lowered it to this price. The fields are those of the wine or of its offer."""
-    price = price and Decimal(price)
-    of_wine = {name: fields.pop(name) for name in WineSituation._fields if name in fields}
-    offer = price and OfferAfterEvent(price, NOW, **fields)
-    return WineSituation(cause, offer, best_price=price, lowered_to=price)._replace(**of_wine)
+def wine(price, *, usual=None, **fields):
+    """Returns a wine whose shop has just lowered it to this price. The fields are those of the wine or of its offer."""
+    of_wine = {name: fields.pop(name) for name in WineNow._fields if name in fields}
+    if price is None:
+        return WineNow(**of_wine)
+    price = price if isinstance(price, Decimal) else Decimal(price)
+    offer = OfferNow(WINE, OfferKey(A, ""), price, "USD", NOW, NOW, "evt_2", is_lowered=True)._replace(**fields)
+    earlier = [ObservedPrice(NOW - 90 * DAY, A, Decimal(usual))] if usual else []
+    past = PastPrices([OfferHistory(earlier, [], ObservedPrice(NOW, A, price))], in_dollars, now=NOW)
+    return WineNow((offer,), past=past, **of_wine)
 
 
 def decision_on(kind, memory, situation, **fields):
@@ -47,68 +115,9 @@ def decision_on(kind, memory, situation, **fields):
 
 
 def result(*arguments, **fields):
-    """Returns whether the alert is met afterwards, and the outcome in its history, if there is an entry."""
+    """Returns whether the alert is met afterwards, and the outcome."""
     decision = decision_on(*arguments, **fields)
-    return decision.memory.is_met, decision.outcome if decision.reason else None
-
-
-def emailed(prices, *, target=None, every=10 * DAY):
-    """Follows one shop's prices from the alert's check on. None is sold out."""
-    alert = terms("threshold" if target else "any", target=target)
-    memory, sent, earlier, ended_at = WineMemory(is_new=True), [], None, None
-    for step, price in enumerate(prices):
-        now = NOW + step * every
-        situation = wine(price, WineCause.NEW_PRICE if price else SOLD_OUT, earlier_price=earlier)
-        if step == 0:
-            situation = wine(price, CHECK)
-        elif ended_at:
-            situation = situation._replace(cause=WineCause.RETURN, absence=now - ended_at)
-        decision = decide(alert, memory, situation, now=now, rules=RULES)
-        memory, earlier, ended_at = decision.memory, situation.best_price or earlier, None if price else now
-        if decision.outcome is EMAILED:
-            sent.append(price)
-    return sent
-
-
-@pytest.mark.parametrize(
-    ("prices", "expected"),
-    [
-        ([40, 30, 40, 30, 40, 30], [30, 30, 30]),
-        ([100, 120, 114], [114]),
-        ([100, 120, 115], []),
-        ([100, 98, 96, 95, 91, 90], [95, 90]),
-        ([250, 26, 250, 200, 150], [26, 200, 150]),
-        ([100, None, 100, None, 96, None, 95], [95]),
-    ],
-)
-def test_a_drop_is_measured_from_the_highest_price_since_the_last_email(prices, expected):
-    assert emailed(prices) == expected
-    assert emailed(prices, target=300) == [prices[0], *expected]
-
-
-def test_only_prices_within_the_target_are_reported_and_each_crossing_is():
-    assert emailed([130, 110, 98, 65, 130, 70, 101, 100], target=100, every=DAY) == [98, 65, 70, 100]
-
-
-@pytest.mark.parametrize(("days", "expected"), [(29, []), (30, [105])])
-def test_a_return_is_news_after_a_month(days, expected):
-    assert emailed([100, None, 105], every=days * DAY) == expected
-    assert emailed([100, None, 105], target=110, every=days * DAY) == [100, *expected]
-    assert emailed([100, None, 105], target=100, every=days * DAY) == [100]
-
-
-def test_a_price_that_flaps_is_reported_weekly_and_a_deeper_drop_at_once():
-    assert emailed([40, 30] * 7, every=DAY / 2) == [30]
-    assert emailed([40, 30] * 8, every=DAY / 2) == [30, 30]
-    assert emailed([40, 30, 40, 35, 40, 28], every=HOUR) == [30, 28]
-
-
-def test_a_drop_that_was_held_back_is_due_a_week_after_the_last_email_if_it_lasts():
-    held = decision_on("any", MET, wine("170", earlier_price=Decimal(200))).memory
-    assert held.recheck_at == MET.emailed_at + 7 * DAY
-    due = decide(terms("any"), held, wine("170", WineCause.RECHECK), now=held.recheck_at, rules=RULES)
-    assert (due.outcome, due.reason) == (EMAILED, "down 15% from $200.00")
-    assert decision_on("any", held, wine("199")).memory.recheck_at is None
+    return decision.memory.is_met, decision.outcome
 
 
 @pytest.mark.parametrize("kind", PRICED)
@@ -116,26 +125,19 @@ def test_a_drop_that_was_held_back_is_due_a_week_after_the_last_email_if_it_last
     ("memory", "situation", "expected"),
     [
         (WAITING, wine("160"), (True, EMAILED)),
-        (WAITING, wine("160.01"), (False, None)),
-        (WAITING, wine("154", is_current=False), (False, NOT_EMAILED)),
+        (WAITING, wine("160", is_lowered=False), (True, EMAILED)),
+        (WAITING, wine("160.01"), (False, ARMED)),
+        (WAITING, wine(None), (False, ARMED)),
         (MET, wine("160"), (True, NOT_EMAILED)),
         (MET, wine("146.31"), (True, NOT_EMAILED)),
         (MET, wine("146.30"), (True, EMAILED)),
-        (MET, wine("146.30", is_current=False), (True, NOT_EMAILED)),
         (MET, wine("161"), (False, ARMED)),
-        (MET, wine("161", is_current=False), (False, ARMED)),
-        (MET, wine("154", lowered_to=Decimal(161), is_about_best=False), (True, None)),
-        (MET, wine(None, SOLD_OUT), (False, ARMED)),
-        (MET, wine("161", SOLD_OUT), (False, ARMED)),
-        (MET, wine("160", SOLD_OUT), (True, NOT_EMAILED)),
-        (WAITING, wine(None, SOLD_OUT), (False, None)),
-        (WAITING, wine(None, CHECK), (False, ARMED)),
-        (WAITING, wine("161", CHECK), (False, ARMED)),
-        (WAITING, wine("160", CHECK), (True, EMAILED)),
-        (WAITING, wine("154", CHECK, is_current=False), (False, NOT_EMAILED)),
-        (MET, wine("100", WineCause.CORRECTION), (True, NOT_EMAILED)),
-        (WAITING, wine("100", WineCause.CORRECTION), (True, EMAILED)),
-        (MET._replace(offer_id="evt_2"), wine("170", upcoming_offer_id="evt_2"), (True, None)),
+        (MET, wine(None), (False, ARMED)),
+        (RISEN, wine("160"), (True, EMAILED)),
+        (MET, wine("100", origin=PriceOrigin.CORRECTION), (True, NOT_EMAILED)),
+        (WAITING, wine("100", origin=PriceOrigin.CORRECTION), (True, EMAILED)),
+        (MET, wine("100", origin=PriceOrigin.FIRST_IMPORT), (True, EMAILED)),
+        (WAITING, wine("100", origin=PriceOrigin.INDEX), (True, NOT_EMAILED)),
     ],
 )
 def test_decisions_with_a_price(kind, memory, situation, expected):
@@ -145,48 +147,41 @@ def test_decisions_with_a_price(kind, memory, situation, expected):
 @pytest.mark.parametrize(
     ("kind", "memory", "situation", "expected"),
     [
+        ("any", MET, wine("100", origin=PriceOrigin.FIRST_IMPORT), (True, NOT_EMAILED)),
+        ("any", MET, wine("100", origin=PriceOrigin.ARRIVAL), (True, EMAILED)),
         ("low", WAITING, wine("154", is_new_low=True), (True, EMAILED)),
-        ("low", WAITING, wine("154"), (False, None)),
-        ("low", WAITING, wine("154", is_new_low=True, is_current=False), (False, NOT_EMAILED)),
+        ("low", WAITING, wine("154"), (False, ARMED)),
         ("low", MET, wine("153", is_new_low=True), (True, NOT_EMAILED)),
+        ("low", MET, wine("153", usual=200), (True, NOT_EMAILED)),
         ("low", MET, wine("146.30", is_new_low=True), (True, EMAILED)),
         ("low", MET, wine("154.01"), (False, ARMED)),
-        ("low", MET, wine("170", best_price=Decimal(154)), (True, NOT_EMAILED)),
-        ("low", MET, wine(None, SOLD_OUT, best_price=Decimal("154.01")), (False, ARMED)),
-        ("low", MET, wine(None, SOLD_OUT, best_price=Decimal(154)), (True, None)),
-        ("low", WAITING, wine("154", CHECK), (False, ARMED)),
-        ("low", WAITING, wine("154", CHECK, is_new_low=True), (True, EMAILED)),
         ("back", WAITING, wine("1000"), (True, EMAILED)),
-        ("back", WAITING, wine("154", is_current=False), (False, NOT_EMAILED)),
-        ("back", MET._replace(is_met=False), wine("154", is_same_return=True), (True, EMAILED)),
-        ("back", MET._replace(is_met=False, emailed_at=NOW - HOUR), wine("100"), (True, NOT_EMAILED)),
-        ("back", MET, wine("100"), (True, None)),
-        ("back", MET, wine(None, SOLD_OUT, best_price=Decimal(1000)), (True, None)),
-        ("back", MET, wine(None, SOLD_OUT), (False, ARMED)),
-        ("back", WAITING, wine(None, CHECK), (False, ARMED)),
-        ("back", WAITING, wine("154", CHECK), (True, ARMED)),
+        ("back", MET._replace(is_met=False), wine("154", origin=PriceOrigin.RETURN), (True, EMAILED)),
+        ("back", MET._replace(is_met=False), wine("154", lapsed_at=NOW - HOUR), (True, NOT_EMAILED)),
+        ("back", MET._replace(is_met=False, emailed_at=NOW - HOUR), wine("100"), (False, NOT_EMAILED)),
+        ("back", MET, wine("100"), (True, NOT_EMAILED)),
+        ("back", MET, wine(None), (False, ARMED)),
     ],
 )
-def test_decisions_on_lows_and_returns(kind, memory, situation, expected):
+def test_decisions_without_a_price(kind, memory, situation, expected):
     assert result(kind, memory, situation) == expected
 
 
-@pytest.mark.parametrize("cause", [WineCause.NEW_PRICE, CHECK])
 @pytest.mark.parametrize("kind", ["threshold", "low"])
 @pytest.mark.parametrize(
-    ("hours", "price", "expected"),
-    [(6, "154", EMAILED), (5, "154", NOT_EMAILED), (5, "146.31", NOT_EMAILED), (5, "146.30", EMAILED)],
+    ("hours", "price", "due_at"),
+    [(6, "154", None), (5, "154", NOW + HOUR), (5, "146.31", NOW + HOUR), (5, "146.30", None)],
 )
-def test_the_cooldown_allows_only_a_further_drop(cause, kind, hours, price, expected):
-    memory = MET._replace(is_met=False, emailed_at=NOW - hours * HOUR)
-    assert result(kind, memory, wine(price, cause, is_new_low=True)) == (True, expected)
+def test_the_cooldown_delays_all_but_a_further_drop(kind, hours, price, due_at):
+    decision = decision_on(kind, RISEN._replace(emailed_at=NOW - hours * HOUR), wine(price, is_new_low=True))
+    assert (decision.outcome, decision.memory.recheck_at) == (NOT_EMAILED if due_at else EMAILED, due_at)
 
 
 @pytest.mark.parametrize("kind", list(AlertKind))
 def test_a_snoozed_alert_sends_no_email_and_keeps_waiting(kind):
     until, situation = NOW + timedelta(seconds=1), wine("146", is_new_low=True)
     decision = decision_on(kind, WAITING, situation, snoozed_until=until)
-    assert (decision.memory, decision.reason) == (WineMemory(recheck_at=None if kind == "low" else until), "Snoozed.")
+    assert (decision.memory, decision.reason) == (WineMemory(recheck_at=until), "Snoozed.")
     assert result(kind, WAITING, situation, snoozed_until=NOW) == (True, EMAILED)
 
 
@@ -196,22 +191,11 @@ def test_a_snooze_covers_further_drops_and_notices_a_rise(snooze):
     assert result("threshold", MET, wine("161"), **snooze) == (False, ARMED)
 
 
-@pytest.mark.parametrize(
-    ("kind", "memory"), [("threshold", WAITING), ("threshold", MET), ("any", MET), ("low", WAITING)]
-)
+@pytest.mark.parametrize(("kind", "memory"), [("threshold", WAITING), ("threshold", MET), ("any", MET)])
 def test_a_converted_price_is_emailed_only_if_the_shop_lowered_it(kind, memory):
-    lowered = wine("146", is_converted=True, is_new_low=True)
-    assert result(kind, memory, lowered) == (True, EMAILED)
-    assert decision_on(kind, memory, lowered._replace(lowered_to=None))[:2] == (memory, reasons.ONLY_EXCHANGE_RATE)
-
-
-@pytest.mark.parametrize(
-    ("newer", "is_converted", "expected"),
-    [("158", True, EMAILED), ("161", True, NOT_EMAILED), ("150", True, NOT_EMAILED), ("158", False, NOT_EMAILED)],
-)
-def test_a_converted_drop_fires_for_a_newer_price_that_will_not(newer, is_converted, expected):
-    situation = wine("154", is_current=False, current_price=Decimal(newer), is_converted=is_converted)
-    assert decision_on("threshold", WAITING, situation).outcome is expected
+    assert result(kind, memory, wine(Converted("146"))) == (True, EMAILED)
+    unchanged = wine(Converted("146"), is_lowered=False)
+    assert decision_on(kind, memory, unchanged)[:2] == (memory, reasons.ONLY_EXCHANGE_RATE)
 
 
 @pytest.mark.parametrize(
@@ -219,19 +203,34 @@ def test_a_converted_drop_fires_for_a_newer_price_that_will_not(newer, is_conver
     [
         ("threshold", WAITING, wine("154"), "below your price"),
         ("threshold", WAITING, wine("160"), "at your price"),
-        ("threshold", WAITING, wine("154", is_current=False), reasons.SUPERSEDED),
-        ("threshold", MET, wine("154", is_same_return=True), "Back in stock at $154.00, the price of your last alert."),
-        ("threshold", MET, wine("152.50"), "Only 1% less than $154.00, the price of your last alert."),
-        ("threshold", MET, wine("155"), "Not below $154.00, the price of your last alert."),
-        ("threshold", MET, wine("100"), "down another 5% or more from $154.00"),
-        ("threshold", MET, wine("120", earlier_price=Decimal(160)), "down 25% from $160.00"),
-        ("threshold", MET, wine("161"), "The price went back up."),
         (
             "threshold",
-            MET._replace(is_met=False, emailed_at=NOW),
-            wine("154"),
-            "Soon after your last alert, at $154.00.",
+            MET,
+            wine("154", origin=PriceOrigin.RETURN),
+            "Back in stock at $154.00, the price of your last alert.",
         ),
+        ("threshold", MET, wine("152.50"), "Only 1% less than $154.00, the price of your last alert."),
+        ("threshold", MET, wine("155"), "Not below $154.00, the price of your last alert."),
+        ("threshold", MET, wine("138.60"), "down 10% since your last alert"),
+        ("threshold", MET, wine("120", usual=160), "25% below its usual price"),
+        ("threshold", MET, wine("150", usual=152, old_price=Decimal(160)), "Not 5% below its usual price of $152.00."),
+        ("threshold", MET, wine("161"), "The price went back up."),
+        ("threshold", MET, wine("161", lapsed_price=Decimal(154)), reasons.LAPSED),
+        ("threshold", MET, wine("161", has_sold_out=True), "No longer available at your price."),
+        (
+            "threshold",
+            RISEN._replace(emailed_at=NOW),
+            wine("154"),
+            "Soon after your last alert, at $154.00. We’ll check again later.",
+        ),
+        (
+            "any",
+            MET,
+            wine("154", usual=200),
+            "Soon after your last alert, at $154.00. We’ll check again a week after that alert.",
+        ),
+        ("any", WineMemory(is_met=True, noted_price=Decimal(200)), wine("150"), "down 25%"),
+        ("any", MET, wine("100", origin=PriceOrigin.CORRECTION), reasons.ONLY_FOUND),
         ("low", MET, wine("161"), "The price went back up."),
         ("low", WAITING, wine("154", is_new_low=True), "the lowest price we’ve seen"),
         ("back", WAITING, wine("154"), "back in stock"),
@@ -245,3 +244,24 @@ def test_every_decision_has_a_reason(kind, memory, situation, reason):
 def test_a_low_names_its_period():
     decision = decision_on("low", WAITING, wine("154", is_new_low=True), low_days=90)
     assert decision.reason == "the lowest price we’ve seen in 90 days"
+
+
+@pytest.mark.parametrize(
+    ("kind", "state", "highest", "is_waiting", "situation", "outcome"),
+    [
+        pytest.param("threshold", "fired", 160, False, wine("150"), NOT_EMAILED, id="a drop from the highest"),
+        pytest.param("threshold", "armed", None, False, wine("154", origin=PriceOrigin.RETURN), NOT_EMAILED, id="gone"),
+        pytest.param("threshold", "armed", 170, False, wine("158"), EMAILED, id="above the target"),
+        pytest.param("threshold", "fired", 170, True, wine("158"), EMAILED, id="a crossing was held back"),
+        pytest.param("any", "fired", 200, True, wine("170", usual=200), NOT_EMAILED, id="a sale still waits"),
+        pytest.param("any", "armed", None, True, wine("170"), EMAILED, id="an arrival was snoozed"),
+        pytest.param("back", "fired", None, True, wine("154"), EMAILED, id="a return was held back"),
+        pytest.param("back", "fired", None, False, wine("154"), NOT_EMAILED, id="a return was sent"),
+    ],
+)
+def test_a_row_with_the_highest_price_since_its_email_loses_and_repeats_nothing(
+    kind, state, highest, is_waiting, situation, outcome
+):
+    row = StoredMemory(state, Decimal(154), "USD", NOW - DAY, highest and Decimal(highest), "USD")
+    memory = row._replace(recheck_at=NOW if is_waiting else None).convert(Converter(list), terms(kind))
+    assert decision_on(kind, memory, situation).outcome is outcome

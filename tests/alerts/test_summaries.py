@@ -22,6 +22,7 @@ from jobs.models import Breaker
 from jobs.worker.process.worker import drain
 from pricing.models import Offer
 from tests.alerts.digests import SLOT, fell, fenced, make, watcher
+from tests.alerts.market import sell
 from tests.alerts.outage import wait_for_end
 from tests.cast import NOW, alert, person, price, wine
 from winecellar.accounts.models import User
@@ -281,13 +282,13 @@ def test_a_summary_names_an_offer_once_however_many_alerts_it_meets() -> None:
 @pytest.mark.slow
 def test_a_summary_says_why_an_alert_without_a_price_reports_a_wine() -> None:
     user = subscriber()
-    price("200.00")
+    sell("US", "200.00", days_ago=30)
     drain()
     alert(None, kind="any")
-    price("150.00", minutes=1)
+    sell("US", "150.00")
     drain()
     with fenced():
         generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
     drain()
     (summary,) = mail.outbox
-    assert "down 25% from $200.00" in summary.body
+    assert "25% below its usual price" in summary.body

@@ -57,7 +57,7 @@ def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
     assert "You asked us to email you when this wine drops by 10%." in first.body
     sell("DE", "142.00"), sell("DE", "130.00")
     [second] = emails()
-    assert plain(second.subject).endswith("down another 5% or more from €144.00")
+    assert plain(second.subject).endswith("down 9.7% since your last alert")
     for text in ("144.99", "Previous price"):
         assert text not in first.body + second.body + page("/notifications", user=person())
     assert "10% drop, to €144.99 or less" in page(f"/alerts/{alert.pk}", user=person())
@@ -65,7 +65,7 @@ def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
 
 @pytest.mark.slow
 def test_a_price_without_tax_is_listed_and_counts_only_for_those_who_ask():
-    sell("DE", "189.00", days_ago=10)
+    sell("DE", "189.00", days_ago=20)
     ask("180"), ask("180", owner="bob", includes_untaxed=True)
     assert subjects() == []
     sell("GB", "115.00", terms="in_bond")
@@ -78,7 +78,7 @@ def test_a_price_without_tax_is_listed_and_counts_only_for_those_who_ask():
     [email] = emails()
     assert email.to == ["alice@winecellar.example"]
     assert "Shop’s price: £140.00, with tax" in email.body
-    assert "Record low: Yes" in email.body
+    assert "this is the lowest price we’ve seen" in email.body
     shown = page()
     assert "≈ €164.71 £140.00 at Shop GB" in shown
     assert "≈ €135.29 £115.00 in bond" in shown

@@ -278,6 +278,6 @@ def test_people_hear_what_the_rules_promise_once_and_in_one_email_for_each_list(
 
     counts = Counter(kind for kind, _ in year.faults)
     assert not counts, "\n".join(description for _, description in year.faults)
-    reasons = ("already within", "arrival", "crossing", "drop", "further drop", "return after a month")
+    reasons = ("already within", "arrival", "crossing", "sale", "further drop", "return after a month")
     for case in (*reasons, "new low", "back in stock", "held back", "overlap", "lapse"):
         assert year.happened[case], f"This seed has no {case}."

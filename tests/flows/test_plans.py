@@ -9,7 +9,7 @@ import pytest
 from django.db import connection, transaction
 
 from alerts.cover import wines
-from alerts.decide import loading
+from alerts.decide import candidates, loading
 from jobs.lib import database
 from jobs.queue import leases, ready
 from jobs.tasks import store as task_store
@@ -20,7 +20,7 @@ from winecellar.purchases import services as purchases_services
 from winecellar.purchases.payments import handler as payments_handler
 
 pytestmark = pytest.mark.django_db(transaction=True)
-# The statements that run within jobs.lib.database.by_index. Without loading.CURRENCIES, which reads an index from its
+# The statements that run within jobs.lib.database.by_index. Without searches.CURRENCIES, which reads an index from its
 # end and stops at the first row.
 STATEMENTS = {
     "partitions with work": ready.READY_PARTITIONS,
@@ -28,7 +28,7 @@ STATEMENTS = {
     "ack of tasks": leases.ACK.format(record=task_store.SUCCEED_WITH_ACK),
     "watched wines": wines.WINES_WITH_OWN_ALERTS,
     "offers": loading.OFFERS,
-    "last prices": loading.LAST_PRICES,
+    "lowest offers": candidates.LOWEST_OFFERS,
     "alerts for any vintage": wines.ALERTS_FOR_ANY_VINTAGE,
     "decided events": loading.DECIDED_EVENTS,
     "a document's price": search_index.UPDATE_OFFERS,

@@ -18,7 +18,14 @@ from pricing.price_rules import PriceObservation
 from tests.alerts.market import CURRENCIES, moment, plain, shop
 from tests.cast import person
 
-SUBSCRIPTIONS = ("search-index", "search-alerts", "alert-matching", "found-wines", "notification-delivery")
+SUBSCRIPTIONS = (
+    "price-history",
+    "search-index",
+    "search-alerts",
+    "alert-matching",
+    "found-wines",
+    "notification-delivery",
+)
 
 
 def bottle(name, vintage=2019, **fields):

@@ -62,7 +62,7 @@ def test_a_wine_is_reported_again_after_a_further_drop_or_a_rise():
     offer(wine, 39)
     assert reported() == []
     offer(wine, 38)
-    assert reported() == ["Barolo Brunate 2019 £38.00 at Shop GB, down another 5% or more from £40.00"]
+    assert reported() == ["Barolo Brunate 2019 £38.00 at Shop GB, down 5% since your last alert"]
     offer(wine, 55)
     assert reported() == []
     alert.refresh_from_db()
@@ -79,7 +79,7 @@ def test_without_a_price_drops_are_measured_from_the_price_when_it_was_created()
     offer(wine, 97)
     assert reported() == []
     offer(wine, 94)
-    assert reported() == ["Cathiard Malconsorts 2019 £94.00 at Shop GB, down 6% from £100.00"]
+    assert reported() == ["Cathiard Malconsorts 2019 £94.00 at Shop GB, down 6%"]
 
 
 @pytest.mark.slow

@@ -4,22 +4,29 @@ from datetime import timedelta
 from functools import partial
 
 import pytest
-from django.db.models import F
 from django.utils import timezone
 
 from alerts import services
-from alerts.models import Alert, AlertMatch, SeenPrice
+from alerts.models import Alert
 from jobs.testing import run_job
 from pricing.corrections.services import merge
 from tests.alerts.market import ask, set_rates
+from tests.alerts.simulation import SiteClock
 from tests.searches.shops import bottle, emails, end_offer, offer, reported, send_list, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)
-def _rates(db):
+def let_pass(db, monkeypatch):
+    clock = SiteClock(monkeypatch, step=timedelta(milliseconds=1))
     set_rates()
+
+    def let_pass(days):
+        clock.now += timedelta(days=days)
+        run_job("alert-snoozes")
+
+    return let_pass
 
 
 @pytest.fixture
@@ -29,9 +36,10 @@ def wine():
 
 
 @pytest.fixture
-def alerts(wine):
-    """Gives six people an alert each, and sends what these report at first."""
+def alerts(wine, let_pass):
+    """Gives six people an alert each for a wine with a usual price, and sends what these report at first."""
     emails()
+    let_pass(30)
     created = []
     for target, kind in ((50, Alert.Kind.THRESHOLD), (None, Alert.Kind.ANY)):
         for_wine = partial(ask, target, of=wine, kind=kind, currency="GBP")
@@ -56,16 +64,7 @@ def everybody_hears():
     return price
 
 
-def let_pass(days):
-    period = timedelta(days=days)
-    earlier = {name: F(name) - period for name in ("last_notified_at", "recheck_at")}
-    Alert.objects.update(matched_email_at=F("matched_email_at") - period, **earlier)
-    AlertMatch.objects.update(**earlier)
-    SeenPrice.objects.update(occurred_at=F("occurred_at") - period)
-    run_job("alert-snoozes")
-
-
-def test_a_second_sale_is_reported_and_one_that_comes_too_soon_is_reported_later(wine, alerts):
+def test_a_second_sale_is_reported_and_one_that_comes_too_soon_is_reported_later(wine, alerts, let_pass):
     for days, amount, expected in [(0, 30, "£30.00"), (4, 40, None), (4, 30, "£30.00"), (1, 40, None), (1, 33, None)]:
         let_pass(days)
         offer(wine, amount)
@@ -76,16 +75,20 @@ def test_a_second_sale_is_reported_and_one_that_comes_too_soon_is_reported_later
     assert everybody_hears() is None
 
 
-def test_a_drop_counts_from_the_dearer_shop_after_the_cheaper_has_sold_out(wine, alerts):
+def test_a_dearer_shop_is_on_sale_only_once_its_price_is_the_usual_one(wine, alerts, let_pass):
     offer(wine, 58, at="FR")
     end_offer(wine)
     assert everybody_hears() is None
     let_pass(8)
+    offer(wine, 54, at="FR")
+    assert everybody_hears() is None
+    offer(wine, 58, at="FR")
+    let_pass(40)
     offer(wine, 52, at="FR")
     assert everybody_hears() == "≈ £44.20 (€52.00)"
 
 
-def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, alerts):
+def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, alerts, let_pass):
     offer(wine, 58, at="FR")
     end_offer(wine, is_lapse=True)
     assert everybody_hears() is None
@@ -96,7 +99,7 @@ def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, al
     assert everybody_hears() == "£38.00"
 
 
-def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts):
+def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts, let_pass):
     for amount, expected in [(30, "£30.00"), (40, None), (30, None)]:
         offer(wine, amount)
         assert everybody_hears() == expected
@@ -107,7 +110,7 @@ def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts):
     assert everybody_hears() == "£30.00"
 
 
-def test_a_merge_is_no_drop_and_swallows_none(wine, alerts):
+def test_a_merge_is_no_drop_and_swallows_none(wine, alerts, let_pass):
     def merge_in(name, amount, at):
         duplicate = offer(bottle(name, 2016), amount, at=at)
         emails()
@@ -131,10 +134,10 @@ def test_a_drop_before_the_first_check_of_a_search_is_reported(wine, first):
     watch("tempier")
     offer(wine, 30)
     emails(first)
-    assert reported() == ["Tempier Bandol 2016 £30.00 at Shop GB, down 25% from £40.00"]
+    assert reported() == ["Tempier Bandol 2016 £30.00 at Shop GB, down 25%"]
 
 
-def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts):
+def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts, let_pass):
     end_offer(wine, is_lapse=True)
     assert everybody_hears() is None
     let_pass(30)
@@ -144,7 +147,7 @@ def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts
 
 
 @pytest.mark.parametrize(("lapsed", "sold_out", "expected"), [(30, 0, "£40.00"), (15, 15, "£40.00"), (15, 14, None)])
-def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sold_out, expected):
+def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sold_out, expected, let_pass):
     for is_lapse, days in ((True, lapsed), (False, sold_out)):
         end_offer(wine, is_lapse=is_lapse)
         assert everybody_hears() is None
@@ -153,7 +156,7 @@ def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sol
     assert everybody_hears() == expected
 
 
-def test_a_return_is_reported_after_a_month(wine, alerts):
+def test_a_return_is_reported_after_a_month(wine, alerts, let_pass):
     for days, expected in [(29, None), (30, "£40.00")]:
         end_offer(wine)
         assert everybody_hears() is None
@@ -173,7 +176,7 @@ def test_a_break_repeats_nothing_and_loses_no_email_that_was_waiting(wine, alert
             assert everybody_hears() == heard
 
 
-def test_a_check_that_is_ahead_of_matching_is_not_repeated_by_it(wine):
+def test_a_check_that_is_ahead_of_matching_is_not_repeated_by_it(wine, let_pass):
     emails()
     offer(wine, 60)
     offer(wine, 45)

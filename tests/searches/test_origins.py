@@ -66,7 +66,7 @@ def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upg
     assert emails() == []
     assert not Notification.objects.exists()  # which webhooks and pushes are made of
     offer(cheap, 160)
-    assert reported() == ["Krug Vintage 2019 £160.00 at Shop GB, down 12.1% from £182.00"]
+    assert reported() == ["Krug Vintage 2019 £160.00 at Shop GB, down 11.1%"]
     offer(dear, 199)
     assert [line[:25] for line in reported()] == ["Dom Perignon 2019 £199.00"]
 
@@ -131,7 +131,7 @@ def test_new_tags_of_any_shop_report_nothing_but_later_drops_are_reported(shop, 
     assert emails() == []
     assert Wine.objects.get().region == ""
     send(f"1;Domaine Hollin Les Almes 2019;{Listing.objects.get(merchant='mch_a').tags};90", hours=2)
-    assert reported() == ["Domaine Hollin Les Almes 2019 £90.00 at Shop A, down 10% from £100.00"]
+    assert reported() == ["Domaine Hollin Les Almes 2019 £90.00 at Shop A, down 10%"]
 
 
 @imports_lists
