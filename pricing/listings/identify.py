@@ -16,6 +16,7 @@ from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.listings import state, wine_store
+from pricing.listings.known_producers import is_by_known_producer
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.same_rows import Alias, AliasSource, ListedRow, RowName
 from pricing.listings.shop_listings import FindInFile, ShopListings
@@ -315,7 +316,7 @@ class Identifier:
         wine = finding.wine
         if wine is None:
             family = self.find_family(product)
-            is_a_wine = bool(is_a_wine or finding.doubtful or family)
+            is_a_wine = bool(is_a_wine or finding.doubtful or family or is_by_known_producer(listed))
             if refusal := self._refuse_to_add(listed, product, family, is_a_wine=is_a_wine):
                 return refusal
             wine = self.add_wine(product, finding, family)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime
 from itertools import groupby
@@ -17,6 +17,7 @@ from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
 
 CHUNK = 500
+ReadListing = Callable[[Listing], ListingDetails]
 
 
 def match_waiting(run: Run) -> None:
@@ -33,8 +34,8 @@ def waiting_listings() -> QuerySet[Listing]:
     return unmatched.filter(merchant__adds_wines=True).exclude(name="").exclude(pack__gt=1)
 
 
-def match_in_chunks(rows: QuerySet[Listing], run: Run) -> Iterator[int]:
-    """Matches these listings again, and yields the size of each chunk that it has committed."""
+def match_in_chunks(rows: QuerySet[Listing], run: Run, *, read: ReadListing | None = None) -> Iterator[int]:
+    """Matches these listings again, as `read` describes them. Yields the size of each chunk that it has committed."""
     last_id = 0
     while ids := list(rows.filter(pk__gt=last_id).order_by("pk").values_list("pk", "merchant")[:CHUNK]):
         # One merchant at a time, since its transaction holds the lock for new wines.
@@ -42,7 +43,7 @@ def match_in_chunks(rows: QuerySet[Listing], run: Run) -> Iterator[int]:
         with run.fenced():
             locked = rows.filter(pk__in=chunk).select_for_update(of=("self",)).select_related("merchant")
             confirmed = locked.annotate(confirmed_at=F("merchant__catalogue_settings__as_of"))
-            _match(list(confirmed.order_by("source_id")), database.now())
+            _match(list(confirmed.order_by("source_id")), read or _read_again, database.now())
         last_id = chunk[-1]
         yield len(chunk)
 
@@ -60,13 +61,13 @@ def delete_old_unmatched(now: datetime) -> int:
     return len(chunk)
 
 
-def _match(listings: Sequence[Listing], now: datetime) -> None:
+def _match(listings: Sequence[Listing], read: ReadListing, now: datetime) -> None:
     """Records the last prices of one merchant's locked listings again."""
     if not listings:
         return
     prices = []
     for each in listings:
-        listed, at = with_terms_of_title(_read_again(each)), state.last_update(each)
+        listed, at = with_terms_of_title(read(each)), state.last_update(each)
         assert at is not None  # those without data do not wait
         state.set_details(each, listed)
         each.set_aside_at = None

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 from functools import wraps
@@ -300,6 +300,17 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
             now=now,
         )
         return ListingResult(listing.source_id, outcome, None)
+
+
+def unmatch(listing: Listing, *, unclear: str, now: datetime) -> None:
+    """Takes a listing from its wine, and lets its offer lapse. The caller has locked both."""
+    assert listing.wine_id is not None
+    wines = _lock_wines([listing.wine_id])
+    ended = EndedListing(listing.wine_id, listing.terms, now, KeptReason.UNMATCHED, is_lapse=True)
+    state.set_details(listing, replace(listing_details(listing), packing=None, unclear=unclear))
+    listing.wine, listing.matched_by = None, ""
+    state.save([listing])
+    wine_offers.end_offers(listing.merchant, [ended], wines, {}, now)
 
 
 def set_aside(*, listing_id: int, now: datetime) -> bool:

@@ -24,7 +24,7 @@ MAX_PACK = 144  # larger numbers mean something else
 KNOWN_ML = frozenset(
     {
         *(50, 100, 180, 187, 200, 250, 300, 330, 341, 350, 355, 360, 375, 440, 473, 500, 568, 600, 620, 640, 650),
-        *(700, 710, 720, 750, 1000, 1500, 1750, 1800, 2000, 2250, 2500, 3000, 4000, 4500, 5000, 6000, 8000, 9000),
+        *(700, 710, 720, 750, 1000, 1125, 1500, 1750, 1800, 2000, 2250, 2500, 3000, 4000, 4500, 5000, 6000, 8000, 9000),
         *(10_000, 12_000, 15_000, 16_000, 18_000, 20_000, 25_000, 26_000, 27_000, 30_000),
     }
 )
@@ -50,6 +50,7 @@ NAMED_ALONE_ML: dict[str, tuple[int, ...]] = {
     "(?:melchiors?|solomons?)": (18_000, 20_000),
 }
 UNITS_ML = {"ml": 1, "cl": 10, "dl": 100, "l": 1000}
+LITRE_FRACTIONS_ML = {"1/4": 250, "3/8": 375, "1/2": 500, "3/4": 750}
 UNCLEAR_BARE = frozenset({100, 300, 600, 2000})  # without a unit these may be millilitres, centilitres or a vintage
 ROUNDED_ML = {190: 187, 370: 375, 380: 375}  # lists with two decimals: 0.38 l
 OUNCE_ML = Decimal("29.5735")  # US fluid ounce. Labels round it, so the nearest size within 1% counts.
@@ -65,6 +66,10 @@ class Packing:
 
 class UnclearSizeError(Exception):
     """The size is missing or ambiguous. The message gives the reason."""
+
+
+class UnknownSizeError(UnclearSizeError):
+    """The text says something about a size that we cannot read, or that no bottle has."""
 
 
 @lru_cache(maxsize=500)  # a column has few different sizes
@@ -84,12 +89,29 @@ def read_packing(text: str) -> Packing:
     return found
 
 
-def find_packing(title: str) -> tuple[Packing | None, str]:
-    """Returns the packing in a title, or None, and the rest of the title, normalized. Raises UnclearSizeError."""
+def find_packing(title: str, *, is_strict: bool = False) -> tuple[Packing | None, str]:
+    """Returns the packing in a title, or None, and the rest of the title, normalized. Raises UnclearSizeError.
+
+    `is_strict` is for the titles of listings, which get a default size: it refuses whatever else may be their size.
+    """
     facts = _SizeParser(_IN_TITLE, title)
     if not facts.sizes and _NO_BOTTLE.search(facts.rest):
-        raise UnclearSizeError("The size of the can, pouch or keg is missing.")
+        raise UnknownSizeError("The size of the can, pouch or keg is missing.")
+    if not facts.sizes and is_strict and (_MAY_BE_SIZE.search(facts.folded) or states_weight(title)):
+        raise UnknownSizeError("We cannot read the size in the name. Write it like 75cl.")
     return facts.packing(), " ".join(facts.rest.split())
+
+
+def has_unknown_size(title: str) -> bool:
+    try:
+        find_packing(title, is_strict=True)
+    except UnclearSizeError as error:
+        return isinstance(error, UnknownSizeError)
+    return False
+
+
+def states_weight(title: str) -> bool:
+    return bool(_WEIGHT.search(fold(title)))
 
 
 def names_one_bottle(text: str) -> bool:
@@ -109,26 +131,34 @@ def _find_phrases(grammar: re.Pattern[str], folded: str) -> tuple[re.Match[str],
 
 # The grammar, for normalized text.
 _NUMBER = r"[0-9]{1,5}(?:[.,][0-9]{1,4})?"
-_LITRES = r"l|lt|ltrs?|lit(?:re|er)s?|litros?|litri"
+_LITRE_WORD = r"lit(?:re|er|ro)s?|litr(?:i|aa?|y|u|ow)?"
+_LITRES = rf"l|lts?|ltrs?|{_LITRE_WORD}|л"
+_MILLILITRES = rf"mls?|mill?i(?:{_LITRE_WORD})|cc|c\.c|cm3|cmq|мл"
+_CENTILITRES = rf"cls?|centi(?:{_LITRE_WORD})"
 _OUNCES = r"(?:fl\.?\s*)?oz\.?|fluid\s+ounces?|ounces?"
-_UNIT = (
-    rf"(?:(?P<ml>ml|millilit(?:re|er)s?)|(?P<cl>cl|centilit(?:re|er)s?)|(?P<dl>dl)|(?P<oz>{_OUNCES})|(?P<l>{_LITRES}))"
-)
+_UNIT = rf"(?:(?P<ml>{_MILLILITRES})|(?P<cl>{_CENTILITRES})|(?P<dl>dl)|(?P<oz>{_OUNCES})|(?P<l>{_LITRES}))"
 _ANY_UNIT = re.sub(r"\?P<\w+>", "?:", _UNIT)
-# Not the year and the article in “2015 L’Enclos”.
-_MEASURE = rf"(?!(?:19|20)[0-9]{{2}}\s+l\b)(?P<number>{_NUMBER})\s*{_UNIT}(?!['`][a-z])"
+_UNIT_END = r"(?!\w|['`][a-z])(?:\.(?!\w))?"
+# Not the year and what follows it in “2015 L’Enclos” or “2019 CC”.
+_NO_YEAR = r"(?!(?:19|20)[0-9]{2}\s+l\b|(?!2000)(?:19|20)[0-9]{2}\s+cc)"
+_MEASURE = rf"{_NO_YEAR}(?P<number>{_NUMBER}|\.[0-9]{{2,3}})\s*{_UNIT}{_UNIT_END}"
+_ANY_MEASURE = re.sub(r"\?P<\w+>", "?:", _MEASURE)
+# A measure that does not begin a word: “Syrah375ml”, “bot.375ml”, “2019/375ml”, “.375L”. An x may follow a count.
+_ATTACHED = rf"(?:(?:(?<=[a-wyz])|(?<=[a-z][.,/])|(?<=[0-9]{{4}}/))(?=[0-9][0-9.,])|(?<=[\s(])(?=\.)){_ANY_MEASURE}"
 _BOTTLE = (
-    r"(?:bottles?|bouteilles?|btls?|btl?s?|flaschen?|bottigli[ae]|botellas?|fles(?:sen)?|flask(?:a|or|er?)|pulloa?)"
+    r"(?:bottles?|bouteilles?|btls?|btl?s?|flaschen?|bottigli[ae]|botellas?|garrafas?|fles(?:sen)?|flask(?:a|or|er?)"
+    r"|pulloa?)"
 )
+_PIECES = r"(?:unidade?s?|unid|unds|uds?|un|units?|pcs|pzas?|pz|pezzi|stuks|stuck|stk|szt)\b\.?"
 _WOODEN = r"owc|occ|ocb|cbo|ohk|oc"  # abbreviations of “original wooden case” and “original carton”
 _CASE = (
     r"(?:cases?|box(?:es)?|packs?|pk|cartons?|cartone|caisses?|cass[ae]|cajas?|(?:holz)?kisten?|kartons?|coffrets?"
-    rf"|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|{_WOODEN})"
+    rf"|caixas?|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|(?:twin|duo|bi|tri|four|six|multi)pack|{_WOODEN})"
 )
 _ORIGINAL = r"(?:in\s+)?(?:original\s+)?(?:wooden\s+)?"
 _OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*/|\s+(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
 _DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"
-_HALF = rf"(?:(?:1/2|half|halbe|mezz[ae])\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"
+_HALF = rf"(?:(?:1/2|half|halbe|mezz[ae]|media|meia|halve?)\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"
 _HALF_ALONE = rf"(?:{_HALF}|half|mezz[ae]|1/2)"
 # In a title, some words are a size only at the end, or before the vintage or a separator: not in “Half Moon Bay”.
 _ENDS_NAME = r"(?=(?:\.(?!\w))?(?:\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
@@ -150,6 +180,8 @@ _USUAL_PACK = r"(?:[2346]|12|24)"
 _NAME_NUMBER = (
     rf"(?:(?:bin|no|nr|vat|block|cuvee)\.?\s*[0-9]{{1,3}}|(?!(?:1|{_USUAL_PACK})\b)[0-9]{{1,3}})(?=\s+{_ONE})"
 )
+# Nobody sells so many bottles at once: “Santa Rita 120 x 750 ml”.
+_NUMBER_BEFORE_X = rf"(?<=[a-z]\s)(?:[5-9]|[1-9][0-9])[0-9](?=\s+x\s*{_ANY_MEASURE})"
 _LOOSE_COUNT = re.compile(rf"(?<![\w/]){_USUAL_PACK}\s+{_ONE}")  # “Reserva 09 11 12 Magnum” may be either
 # A number of bottles that is not, or perhaps not, what the price is for.
 _OTHER_COUNT = re.compile(
@@ -183,39 +215,65 @@ _NO_BOTTLE = re.compile(
     )\b""",
     re.VERBOSE,
 )
+# What may be a size, in a title in which we have found none.
+_MAY_BE_SIZE = re.compile(
+    rf"""
+        (?<![0-9]){_NO_YEAR}[0-9]+\s*(?:{_ANY_UNIT}|gal|gallons?|pints?|升|毫升)(?![a-z'`])  # a unit
+      | (?<![\w.,/])(?<!bin\s)(?:187|375|37[.,]5|3/8)(?![0-9])  # only sizes have these numbers
+      | (?<![\w.,/])(?:250|500|1[05]00|[35]000)(?:\s*[cm][a-z]{{0,2}}\b|[^\W0-9]+)  # a unit that we do not know
+      | \b(?:(?:{_LITRE_WORD})(?:flasche|fles)?|bag\s+in\s+box|bib|tetra|tetra\s*bri[ck]+|bri[ck]k?(?=\s*$)
+          | botellon|damajuana|garrafao|damigiana|mini\s*{_BOTTLE}|miniatur[ae]?)\b
+    """,
+    re.VERBOSE,
+)
+# Not grams of sugar per litre, degrees of alcohol (“14 gr”), or an initial after the year.
+_WEIGHT = re.compile(
+    r"(?<![0-9.,])(?:[0-9]+(?:[.,][0-9]+)?\s*(?:kgs?|kilos?)|(?:[3-9]|[1-9][0-9])[0-9]\s*(?:g|grs?|gramm?[eio]?s?))"
+    r"\b(?!\s*/|\.\s*[a-z]{4})"
+)
 # Boxes that hold one bottle or bag.
 _SINGLE_BOX = (
     r"(?:(?:gift|presentation)\s*(?:box|pack|carton)|box(?=\s+[a-z]{4})|bag\s+in\s+(?:a\s+)?box|coffret(?:\s+cadeau)?)"
     rf"(?!{_OF}\s*{_COUNT}(?![0-9.,]|\s*{_ANY_UNIT}\b))"
 )
-# `12 x 75cl`, `12/750ml`, and `2 x 6 x 75cl`.
+# `12 x 75cl`, `12/750ml`, and `2 x 6 x 75cl`. Without a count, the x of `x 750 ml` means nothing.
 _TIMES = rf"(?P<times>(?:{_COUNT}\s*[x/]\s*)*)"
-_TIMES_AFTER = rf"(?:\s*x\s*(?P<after>{_COUNT})(?![.,]?[0-9]|\s*x|\s*{_ANY_UNIT}\b))?"
+_X_PIECES = rf"(?:\s*(?:{_PIECES}|und|u))?"  # “und” is a count only after an x
+_TIMES_AFTER = rf"(?:\s*x\s*(?P<after>{_COUNT})(?![.,]?[0-9]|\s*x|\s*{_ANY_UNIT}\b){_X_PIECES})?"
 
 
 def _grammar(half: str, named: Iterable[str]) -> re.Pattern[str]:
     names = "|".join(named).replace(" ", r"\s+")  # verbose patterns ignore a plain space
     return re.compile(
         rf"""(?<![\w.,/])(?=\w)(?!(?<=')[0-9])(?:
-            (?P<other>{_WINES}|{_SINGLE_BOX}|{_NAME_NUMBER})
+            (?P<other>{_WINES}|{_SINGLE_BOX}|{_NAME_NUMBER}|{_NUMBER_BEFORE_X})
           | (?P<aside>{_LIMIT}|{_BAG_IN_BOX})
           | (?:(?P<half_dozen>half\s+)?(?P<dozen>dozen))
+          | (?:x\s*)?(?P<fraction>{"|".join(LITRE_FRACTIONS_ML)})\s*(?:de\s+)?(?:{_LITRES}){_UNIT_END}
           | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})\.?
-          | {_TIMES}(?:{_MEASURE}|(?P<without_unit>{_WITHOUT_UNIT})(?![.,][0-9]|\s*[%°])){_TIMES_AFTER}
+          | (?:x\s*)?{_TIMES}
+            (?:{_MEASURE}|(?P<without_unit>{_WITHOUT_UNIT})(?![.,][0-9]|\s*[%°])){_TIMES_AFTER}
           | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT}(?=\s*{_BOTTLE})|[0-9]{{1,2}})\s*)?
             (?:(?P<name>{names})\.?|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
           | {_ORIGINAL}(?P<case>{_CASE}){_OF}(?:\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b))?
           | (?P<case_times>{_COUNT}(?=\s?{_CASE})|{_USUAL_PACK})\s*(?:{_CASE}|er)  # “6er”, but not “1er” or “19er”
-          | x\s*(?P<only_times>{_COUNT})
+          | (?P<pieces>[0-9]{{1,2}})\s*(?!un\s+[a-z]){_PIECES}  # not the French article
+          | x\s*(?P<only_times>{_COUNT})(?![.,][0-9]){_X_PIECES}
           | (?P<times_name>{_COUNT}(?=\s)|1|{_USUAL_PACK})\s*x(?=\s+[a-z])  # not the wine “10X”
-        )(?!\w)""",
+        )(?!\w)
+        | (?P<attached>{_ATTACHED})""",
         re.VERBOSE,
     )
 
 
+_COUNT_GROUPS = (
+    *("half_times", "count", "after", "after_named"),
+    *("case_of", "case_times", "pieces", "only_times", "times_name"),
+)
 _IN_TITLE = _grammar(_HALF_IN_TITLE, [*NAMED_ML, _MG_IN_TITLE])
 _ALONE = _grammar(_HALF_ALONE, [*NAMED_ML, *NAMED_ALONE_ML])
 _ALL_NAMED = {re.compile(name.replace(" ", r"\s+")): sizes for name, sizes in {**NAMED_ML, **NAMED_ALONE_ML}.items()}
+_ONE_MEASURE = re.compile(_MEASURE)
 _GLUED = re.compile(rf"\b({_CASE})(?=[0-9])")
 _STAR = re.compile(r"(?<=[0-9])(\s*)\*(?=\s*[0-9a-z])")  # `6*75cl`; other asterisks mark footnotes
 _BARE = re.compile(r"([0-9]{1,5}(?:[.,][0-9]{1,4})?)", re.ASCII)
@@ -246,6 +304,10 @@ class _SizeParser:
             self.packs.add(6 if group["half_dozen"] else 12)
         if group["half"]:
             self.sizes.append(frozenset({375}))
+        if fraction := group["fraction"]:
+            self.sizes.append(frozenset({LITRE_FRACTIONS_ML[fraction]}))
+        if attached := _ONE_MEASURE.match(group["attached"] or ""):
+            group |= attached.groupdict()
         if group["number"] and group["oz"]:
             self.sizes.append(_sizes_from_ounces(group["number"]))
         elif group["number"]:
@@ -261,8 +323,7 @@ class _SizeParser:
 
     def _collect_counts(self, group: dict[str, str | None]) -> None:
         """Multiplies adjacent counts: 2 x 6 bottles are 12."""
-        names = ("half_times", "count", "after", "after_named", "case_of", "case_times", "only_times", "times_name")
-        counts = [int(text) for name in names if (text := group[name])]
+        counts = [int(text) for name in _COUNT_GROUPS if (text := group[name])]
         for name in ("times", "times_named"):
             counts += [int(number) for number in re.findall(r"[0-9]+", group[name] or "")]
         if counts:
@@ -286,7 +347,7 @@ class _SizeParser:
     def _size(self) -> int:
         possible = frozenset.intersection(*self.sizes) if self.sizes else frozenset({BOTTLE_ML})
         if not possible:
-            raise UnclearSizeError("There is no bottle of this size, or there are two sizes.")
+            raise UnknownSizeError("There is no bottle of this size, or there are two sizes.")
         if len(possible) > 1:
             raise UnclearSizeError(f"The size is unclear: {' or '.join(f'{size} ml' for size in sorted(possible))}.")
         return next(iter(possible))

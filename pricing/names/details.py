@@ -113,7 +113,7 @@ def read_vintage(text: str) -> Vintage | None:
 
 def read_title(text: str) -> Title:
     """Splits a title. One with several vintages has none. Raises UnclearSizeError."""
-    packing, rest = find_packing(text.translate(FOOTNOTE))
+    packing, rest = find_packing(text.translate(FOOTNOTE), is_strict=True)
     title = read_name_and_vintage(rest)
     return Title(title.name, title.vintage, packing)
 

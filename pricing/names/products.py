@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from pricing.names.bottle_sizes import states_weight
 from pricing.names.details import OLDEST_USUAL_VINTAGE, SEVERAL_YEARS, find_years
 from pricing.names.listed import ListingDetails
 from pricing.names.matching import Description
@@ -22,9 +23,10 @@ _MIXED = re.compile(
 )
 # These also occur in the names of wines, so they only keep a case from adding a wine.
 _SEVERAL = re.compile(
-    r"\b(?:selec\w+|selezione|collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
+    r"\b(?:collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
     r"|vins|vini|vinos|wijnen|viner|lote?)\b"
 )
+_SELECTION = re.compile(r"\b(?:selec\w+|selezione)\b")  # of an appellation or a grape, it is rather of plots or barrels
 _AND = re.compile(r"\b(\w+)\W*\s(?:\+|&|and|und|et)\s(?=\W*(\w+))")  # with the words around it
 # They follow “&” in the name of one firm: “Père & Fils”, “et ses Filles”, “& Co.”
 _PARTNERS = re.compile(
@@ -35,6 +37,7 @@ _WINE_WORDS = re.compile(
     r"\b(?:rose(?!'s)|rosato|rosado|rouge|tinto|(?:red|white) blend|blanc de (?:blanc|noir)s?)\b"
     r"|\b(?:brut|demi sec|claret|late bottled)\b|\b(?:red|white|rosso|blanc)$"
 )
+_BEGINS_AS_WINE = re.compile(r"(?:vino|vinho|vin)\b")  # in South America, wine also comes in 70 cl
 _SPIRITS_BARREL = re.compile(r"\b(?:bourbon|whiske?y|rye|rum|tequila) barrels?\b")
 _AGE = re.compile(r"\b[0-9]{1,2} ?(?:yrs?|yo|years?)\b")
 # “Subskription” and “souscription” are en primeur, and a Special Club is a Champagne.
@@ -59,6 +62,9 @@ def names_one_wine(listed: ListingDetails, described: Description) -> bool:
     has_vintage = listed.vintage is not None or name.style in ("sparkling", "fortified")
     if not (has_vintage and (name.words | name.producer) - name.common) or _SEVERAL.search(fold(listed.name)):
         return False
+    has_appellation = any(PLACES[place].kind in ("appellation", "cru") for place in name.places)
+    if _SELECTION.search(fold(listed.name)) and not (has_appellation or name.grapes):
+        return False
     joined_words = _AND.findall(fold(described.clean_title))
     return all(_are_one_producer(before, after, described.producer) for before, after in joined_words)
 
@@ -77,7 +83,7 @@ def _is_given_name(word: str) -> bool:
 def is_wine(listed: ListingDetails) -> bool | None:
     """Returns None if nothing tells. The category comes first; its later parts are often tags, such as “cheese”."""
     first_part = listed.category.partition(",")[0]
-    if _is_for_other_products(first_part):
+    if _is_for_other_products(first_part) or (listed.packing is None and states_weight(listed.title)):
         return False
     category, product_type = read_category(listed.category), read_category(first_part)
     terms = list_terms(listed.title)
@@ -86,6 +92,7 @@ def is_wine(listed: ListingDetails) -> bool | None:
     has_region = any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms)
     has_kind, is_called_wine = _names_kind_of_wine(category, product_type), WordKind.WINE in category.kinds
     is_spirits_size = listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
+    begins_as_wine = bool(_BEGINS_AS_WINE.match(listed.name))
     if _SUBSCRIPTION.search(fold(f"{listed.title}, {first_part}")):
         # “Wine Club Pinot Noir 2021” is a bottle for its members.
         return has_year and (has_grape or has_region or WordKind.ESTATE in kinds)
@@ -96,7 +103,7 @@ def is_wine(listed: ListingDetails) -> bool | None:
         return not is_spirits_size and (has_year or names_barrel) + has_grape + has_kind + is_called_wine > 1
     if has_kind or is_called_wine:
         return is_called_wine or has_year or has_region or has_grape or not is_spirits_size
-    if category.kinds & _NOT_WINE or is_spirits_size:
+    if category.kinds & _NOT_WINE or (is_spirits_size and not begins_as_wine):
         return has_grape and has_year
     is_filed_elsewhere = bool(listed.category) and not product_type.kinds
     has_sign = kinds & _SIGNS_OF_WINE or (kinds & _WEAK_SIGNS and not is_filed_elsewhere)

@@ -8,6 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from pricing.names.bottle_sizes import KNOWN_ML, MAX_PACK, Packing, UnclearSizeError, find_packing, read_packing
+from pricing.names.listed import read_listing
 
 SIZES = [
     # measured
@@ -48,6 +49,20 @@ SIZES = [
     ("3.0L", 1, 3000),
     ("3,000ml", 1, 3000),
     ("12 L", 1, 12000),
+    ("375 cc", 1, 375),
+    ("1.500 c.c.", 1, 1500),
+    ("750 cm³", 1, 750),
+    ("750 mililitros", 1, 750),
+    ("1,5 lts.", 1, 1500),
+    ("1.125 lt", 1, 1125),
+    ("0,5 л", 1, 500),
+    ("1/2 litro", 1, 500),
+    ("3/4 lt", 1, 750),
+    ("x 750 ml", 1, 750),
+    ("x 75 cl", 1, 750),
+    ("x375ml", 1, 375),
+    ("x1.5lt", 1, 1500),
+    ("x 3 lt", 1, 3000),
     ("25.4 oz", 1, 750),
     ("12 fl. oz.", 1, 355),
     ("16.9 fl oz", 1, 500),
@@ -76,6 +91,9 @@ SIZES = [
     ("½ bottle", 1, 375),
     ("½", 1, 375),
     ("Halbe Flasche", 1, 375),
+    ("media botella", 1, 375),
+    ("meia garrafa", 1, 375),
+    ("halve fles", 1, 375),
     ("Demi", 1, 375),
     ("Demie", 1, 375),
     ("demi-bouteille", 1, 375),
@@ -144,6 +162,13 @@ SIZES = [
     ("6 pack", 6, 750),
     ("pack of 6", 6, 750),
     ("x6", 6, 750),
+    ("x 6 x 750 ml", 6, 750),
+    ("x 750 ml x 6", 6, 750),
+    ("caja x 6 x 750 cc", 6, 750),
+    ("x 4 und 187 ml", 4, 187),
+    ("750 cc x 6u", 6, 750),
+    ("6 unidades 750 cc", 6, 750),
+    ("caixa 6 garrafas", 6, 750),
     ("dozen", 12, 750),
     ("half dozen", 6, 750),
     ("dozen magnums", 12, 1500),
@@ -234,6 +259,17 @@ IN_TITLES = [
     ("L'Oca Bianca", None, "l'oca bianca"),
     ("La Caja Alta 2019", None, "la caja alta 2019"),
     ("Rivetto Brut Demi-Long", None, "rivetto brut demi long"),
+    ("Vino Aldana Malbec 2019 x 750 ml.", (1, 750), "vino aldana malbec 2019"),
+    ("Ferrand Syrah Bag in Box 3 l", (1, 3000), "ferrand syrah bag in box"),
+    ("Vino Aldana Privada x1.5lt", (1, 1500), "vino aldana privada"),
+    ("Vino Aldana 120 x 375 ml", (1, 375), "vino aldana 120"),
+    ("Vino Aldana 12 x 375 ml", (12, 375), "vino aldana"),
+    ("Aldana Syrah375ml", (1, 375), "aldana syrah"),
+    ("Aldana Syrah bot.37,5cl", (1, 375), "aldana syrah bot."),
+    ("Aldana Syrah 2019/375ml", (1, 375), "aldana syrah 2019/"),
+    ("Hollin Syrah .375L", (1, 375), "hollin syrah"),
+    ("Rivetto Chianti 2019 CC", None, "rivetto chianti 2019 cc"),
+    ("Lestage Cuvée 12 Un Jour", None, "lestage cuvee 12 un jour"),
     ("Clos Mogador 1999 12 bottles", (12, 750), "clos mogador 1999"),
 ]
 
@@ -283,6 +319,31 @@ def test_a_title_with_an_unclear_size_is_not_read(title):
 def test_a_can_or_pouch_without_a_size_is_no_standard_bottle(title):
     with pytest.raises(UnclearSizeError, match="can, pouch or keg"):
         find_packing(title)
+
+
+@pytest.mark.parametrize(
+    "size",
+    [
+        *("690 cc", "x 375", "375", "3/8", "375 mll", "1500 cmc", "500毫升", "6bx75cl", "2019,375ml", "1 gallon"),
+        *("Liter", "medio litro", "Bag in Box", "botellón", "mini bottle", "sixpack", "700 grs", "1 kg"),
+    ],
+)
+def test_a_listing_with_a_size_that_we_cannot_read_gets_no_default(size):
+    assert read_listing(f"Aldana Syrah {size}").unclear.startswith("size: ")
+
+
+@pytest.mark.parametrize(
+    "words",
+    ["Bin 375", "1500 Acres", "No. 500", "2015 L’Enclos", "2019 G. Morel", "14 gr", "45 g/l", "Litrozzo", "Brick Kiln"],
+)
+def test_other_numbers_and_words_are_no_size(words):
+    listed = read_listing(f"Hollin Syrah {words}")
+    assert (listed.packing, listed.unclear) == (None, "")
+
+
+def test_a_field_settles_a_size_that_we_cannot_read():
+    listed = read_listing("Hollin Riesling Liter 2021", size="1 l")
+    assert (listed.packing, listed.unclear) == (Packing(1, 1000), "")
 
 
 @pytest.mark.parametrize("template", ["{}", "Ch. Montrose 2016 {}", "{} Ch. Montrose"])

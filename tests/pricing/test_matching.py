@@ -319,9 +319,7 @@ def test_a_pack_never_loses_against_a_single_bottle():
     assert read_listing("Ch. Montrose 2016 OWC", size="75cl").unclear
 
 
-@pytest.mark.parametrize(
-    "title", ["Ferrand Syrah Pays d'Oc", "Ferrand Syrah Bag in Box", "Ferrand Syrah in gift box", "Pillar Box Syrah"]
-)
+@pytest.mark.parametrize("title", ["Ferrand Syrah Pays d'Oc", "Ferrand Syrah in gift box", "Pillar Box Syrah"])
 def test_ordinary_words_are_no_case_of_bottles(title):
     listed = read_listing(title)
     assert (listed.unclear, listed.packing) == ("", None)

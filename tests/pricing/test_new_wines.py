@@ -2,9 +2,11 @@
 
 import pytest
 
+from pricing.listings.known_producers import is_by_known_producer
 from pricing.names.details import NON_VINTAGE
 from pricing.names.listed import read_listing
-from pricing.names.products import is_wine
+from pricing.names.matching import describe_listing
+from pricing.names.products import is_wine, names_one_wine
 from pricing.names.vocabulary import PLACES, read_terms, spell_words
 from tests.pricing.test_matching import product
 
@@ -124,10 +126,47 @@ def test_colour_and_origin_come_from_the_category_or_else_the_name(line, facts):
         ("Old Harbour Reserve", "Specialty, California", "", None),
         ("Old Harbour Reserve", "", "", True),
         ("Surprise", "", "", None),
+        ("Vino Tinto Aldana 700 cc", "", "", True),
+        ("Glenlarig Red Wine Finish 70cl", "", "", False),
+        ("Vinagre de vino tinto x 500 ml", "", "", False),
+        ("Aguardiente Aldana Reserva x 750 ml", "", "", False),
+        ("Salame al Barolo 300 g", "", "", False),
     ],
 )
 def test_wine_is_told_from_other_products(title, category, size, expected):
     assert is_wine(read_listing(title, category=category, size=size)) is expected
+
+
+@pytest.mark.parametrize(
+    ("title", "category", "expected"),
+    [
+        ("VEUVE CLICQUOT RICH 750ML", "", True),
+        ("MOET & CHANDON NECTAR IMPERIAL 750ML", "", True),
+        ("Veuve Clicquot Umbrella", "", False),
+        ("Veuve Clicquot Shower Gel 250 ml", "", False),
+        ("Veuve Clicquot Flask 750 ml", "Homeware", False),
+        ("Torres 10 750 ml", "", False),
+        ("Osborne Veterano 750 ml", "", False),
+        ("Limpiador de pisos Santa Rita 750 ml", "", False),
+    ],
+)
+def test_a_bottle_of_a_known_producer_is_wine(title, category, expected):
+    assert is_by_known_producer(read_listing(title, category=category)) is expected
+
+
+@pytest.mark.parametrize(
+    ("title", "expected"),
+    [
+        ("Domaine Exemple Madiran Selection Parcellaire 2019", True),
+        ("Hollin Barrel Selection Shiraz 2019", True),
+        ("Duval Burgundy Selection 2019", False),
+        ("Rivetto Selezione 2019", False),
+        ("Rivetto Barolo Collection 2019", False),
+    ],
+)
+def test_a_selection_of_one_appellation_or_grape_is_no_mixed_case(title, expected):
+    listed = read_listing(title, size="6 x 75cl")
+    assert names_one_wine(listed, describe_listing(listed, shop="", default_size_ml=None)) is expected
 
 
 @pytest.mark.parametrize(

@@ -116,7 +116,7 @@ def _are_in_one_list(listing: Listing, other: Listing) -> bool:
 def _find_original(stored: StoredWine, now: datetime) -> Wine | None:
     """Returns the older wine that all listings would get today, unless a person has had a say about this one."""
     wine = stored.wine
-    if stored.founder is None or stored.is_edited or stored.is_sent_by_id or stored.automatic != stored.listings:
+    if not stored.is_left_to_matcher:
         return None
     others = [identify.find_other_wine(listing, now=now) for listing in stored.listings]
     other_ids = {other.id if other else None for other in others}

@@ -34,6 +34,12 @@ class StoredWine:
         return [listing for listing in self.listings if listing.matched_by not in DECIDED]
 
     @property
+    def is_left_to_matcher(self) -> bool:
+        """Returns whether it was made of a listing, and no person has had a say about it or its listings."""
+        is_decided = self.is_edited or self.is_sent_by_id or self.automatic != self.listings
+        return self.founder is not None and not is_decided
+
+    @property
     def founder(self) -> Listing | None:
         """Returns the listing that the wine was made of, if it still has it."""
         ages = ((self.wine.created_at - listing.created_at, listing) for listing in self.automatic)

@@ -12,8 +12,10 @@ from alerts.models import Alert
 from pricing.corrections import services
 from pricing.corrections.transfer import publish_corrected
 from pricing.listings import state
+from pricing.listings.services import unmatch
 from pricing.listings.wines import describe
 from pricing.models import Listing, Wine
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, has_unknown_size
 from pricing.names.likeness import Likeness, compare
 from pricing.names.listed import ListingDetails, read_listing, with_terms_of_title
 from pricing.names.matching import describe_facts, find_mismatch
@@ -27,12 +29,18 @@ from winecellar.upgrades.rematching.terms import give_terms_of_titles
 
 
 def is_read_differently(stored: StoredWine) -> bool:
-    return bool(_with_new_terms(stored) or _with_new_bottling(stored) or _new_facts(stored))
+    return any(find(stored) for find in (_with_new_terms, _with_new_bottling, _with_unknown_size, _new_facts))
 
 
 def read_again(wine_id: str, now: datetime) -> None:
     """Corrects a wine in the caller's transaction. Raises CorrectionError if it is busy."""
     services.lock([wine_id])
+    for stored in load_stored_wines([wine_id]):
+        for listing in _with_unknown_size(stored):
+            unmatch(listing, unclear=read_listing(listing.title).unclear, now=now)
+    for stored in load_stored_wines([wine_id]):
+        if size_ml := _size_in_own_name(stored):
+            _resize(stored, size_ml, now)
     for stored in load_stored_wines([wine_id]):
         wine = stored.wine
         if facts := _new_facts(stored):
@@ -48,9 +56,40 @@ def read_again(wine_id: str, now: datetime) -> None:
                 Alert.objects.filter(wine=wine).update(includes_untaxed=True)
             publish_corrected(wine, wine, merged=False, now=now)
         for listing in _with_new_bottling(stored):
-            state.set_details(listing, _read_bottling(listing))
+            state.set_details(listing, read_bottling(listing))
             state.save([listing])
             move_away(listing, now)
+
+
+def _with_unknown_size(stored: StoredWine) -> list[Listing]:
+    """Returns the listings that may have got the default size in place of their own.
+
+    If a column has stated it, they regain their wine with the merchant's next file.
+    """
+    bottles = (listing for listing in stored.automatic if (listing.pack or 1) == 1)
+    by_default = (listing for listing in bottles if listing.size_ml in (None, listing.merchant.default_size_ml))
+    return [listing for listing in by_default if has_unknown_size(listing.title)]
+
+
+def _size_in_own_name(stored: StoredWine) -> int | None:
+    """Returns the size of a wine such as “Syrah 375 cc”, if we have taken it and all its listings for 75 cl."""
+    wine, named = stored.wine, read_listing(stored.wine.name).packing
+    if named is None or named.size_ml == BOTTLE_ML or wine.size_ml != BOTTLE_ML:
+        return None
+    if not stored.is_left_to_matcher:
+        return None
+    sizes = {read_bottling(listing).packing for listing in stored.listings}
+    return named.size_ml if sizes == {Packing(1, named.size_ml)} else None
+
+
+def _resize(stored: StoredWine, size_ml: int, now: datetime) -> None:
+    """Corrects the wine itself, so that it keeps its alerts. A later step finds its family."""
+    for listing in stored.listings:
+        state.set_details(listing, read_bottling(listing))
+    state.save(stored.listings)
+    stored.wine.size_ml, stored.wine.family_id = size_ml, None
+    stored.wine.save(update_fields=["size_ml", "family_id"])
+    describe(wines=[stored.wine], now=now)
 
 
 def _with_new_terms(stored: StoredWine) -> list[Listing]:
@@ -62,10 +101,10 @@ def _with_new_terms(stored: StoredWine) -> list[Listing]:
 
 
 def _with_new_bottling(stored: StoredWine) -> list[Listing]:
-    return [listing for listing in stored.automatic if find_mismatch(_read_bottling(listing), stored.wine)]
+    return [listing for listing in stored.automatic if find_mismatch(read_bottling(listing), stored.wine)]
 
 
-def _read_bottling(listing: Listing) -> ListingDetails:
+def read_bottling(listing: Listing) -> ListingDetails:
     """Reads size and vintage as an import would, if the stored ones came from columns. A year in the title did not."""
     listed = state.listing_details(listing)
     if (listing.pack or 1) > 1:
@@ -76,7 +115,7 @@ def _read_bottling(listing: Listing) -> ListingDetails:
     if read.unclear or (read.packing and read.packing.pack > 1):
         return listed
     vintage = read.vintage if read.vintage and read.vintage.year else listed.vintage
-    return replace(listed, name=read.name, packing=read.packing, vintage=vintage)
+    return replace(listed, name=read.name, packing=read.packing, vintage=vintage, unclear="")
 
 
 def _new_facts(stored: StoredWine) -> dict[str, str]:
