@@ -21,7 +21,7 @@ from pricing.names.keys import Keys, make_keys
 from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.listed import ListingDetails, MatchedBy
 from pricing.names.new_wines import WineProfile, describe_wine
-from pricing.names.shop_names import is_producer
+from pricing.names.shop_names import find_shop_ending, is_producer
 from pricing.names.stated_terms import NO_TERMS, split_title
 from pricing.names.titles import clean_title
 from pricing.names.wine_names import WineName, read_wine
@@ -133,12 +133,14 @@ class FoundWine:
 
 
 def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int | None) -> Description:
-    """`shop` is the merchant's name, which shop systems often put into the field for the producer."""
+    """`shop` is the merchant's name, which shop systems often put into the title or the field for the producer."""
+    producer = listed.producer if is_producer(listed.producer, shop=shop) else ""
+    ending = find_shop_ending(listed.title, shops=[shop], producer=producer)
     described = Description(
-        title=listed.title,
+        title=listed.title.replace(ending, ""),
         vintage=listed.vintage,
         size_ml=listed.packing.size_ml if listed.packing else default_size_ml or BOTTLE_ML,
-        producer=listed.producer if is_producer(listed.producer, shop=shop) else "",
+        producer=producer,
         category=listed.category,
         gtin=listed.gtin,
         lwin=listed.lwin,

@@ -16,6 +16,8 @@ from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions, terms
 from winecellar.upgrades.from_0_2 import personal_links, private_names
 from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches
+from winecellar.upgrades.from_0_5 import unchanged_pages
+from winecellar.upgrades.rematching.refused import match_refused
 from winecellar.upgrades.rematching.steps import match_again
 from winecellar.upgrades.rematching.wine_keys import renew_keys
 
@@ -28,6 +30,7 @@ def match_listings(run: Run) -> None:
     renew_keys(run, prepare=terms.correct_wines)
     listings.match_waiting(run)
     match_again(run)
+    match_refused(run)
 
 
 CONVERSIONS = [
@@ -43,4 +46,5 @@ CONVERSIONS = [
     conversion("cellar-facts", cellar_facts.describe_all),
     conversion("missing-rows", missing_rows.convert),
     conversion("stored-searches", searches.convert),
+    conversion("unchanged-pages", unchanged_pages.forget_etags),
 ]

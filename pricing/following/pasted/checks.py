@@ -30,6 +30,7 @@ from pricing.following.pasted.pins import (
     note_rivals,
     renew,
 )
+from pricing.following.pasted.shop_name import forget_shop_name
 from pricing.following.product_pages.addresses import options_in
 from pricing.following.product_pages.doubts import find_doubt
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
@@ -167,6 +168,8 @@ def _record(source: PastedPage, found: Reading | MissingError) -> None:
         source, now = services.lock_page(source.pk), timezone.now()
         reasons: dict[str | int, str] = {}
         for followed in source.bottles.select_related("private_wine").order_by("-pk"):
+            if isinstance(found, Reading):
+                forget_shop_name(followed, found.product.shop_name, now=now)
             key = followed.listing_id or followed.pk  # users share a public listing
             if key not in reasons:
                 reasons[key] = _record_bottle(followed, found, now)

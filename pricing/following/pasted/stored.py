@@ -24,9 +24,10 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
 
 
 def _move_beside_product(reading: Json) -> None:
-    """Moves the canonical address and the tags to where the stored form has them."""
-    if tags := reading["product"].pop("tags"):
-        reading["tags"] = tags
+    """Moves the canonical address, the tags and the shop's name to where the stored form has them."""
+    for name in ("tags", "shop_name"):
+        if text := reading["product"].pop(name):
+            reading[name] = text
     if (url := reading["product"].pop("canonical_url")) is not None:
         reading["canonical_url"] = url
 
@@ -41,6 +42,7 @@ def load_reading(stored: Json) -> Reading:
     selected = product["selected"] and _load_variant(product["selected"])
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
     beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
+    beside["shop_name"] = stored.get("shop_name", "")
     return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 

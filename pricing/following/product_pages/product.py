@@ -67,3 +67,4 @@ class PageProduct:
     canonical_url: str | None = ""  # as the page names it. None in a stored reading that has not looked for it
     tags: str = ""  # see origins/tags.py
     other_combinations: tuple[Variant, ...] = ()  # without prices, which are on the pages at their links
+    shop_name: str = ""  # with its separator, if the page has it in the product's name. Older readings have kept it

@@ -22,6 +22,7 @@ from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea, find_area
+from pricing.following.product_pages.shop_name import take_shop_name
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
 from pricing.following.product_pages.shown_stock import check_stock
@@ -76,7 +77,7 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
     if not is_marked_up and (unmarked := read_unmarked(page, shown)):
         own = [unmarked]
     nodes = [node for each in own for node in each]
-    name = next(filter(None, map(name_of, nodes)), subject.heading)
+    name, shop_name = take_shop_name(nodes, heading=subject.heading, shops=_shop_names(formats[0], nodes, tags, url))
     area, own_part = find_area(shown, name), OwnPart(page, name)
     facts = read_facts(own_part, nodes)
     form = find_form(own_part, url, facts) if own else None
@@ -93,6 +94,7 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         is_marked_up=is_marked_up and bool(own and name),
         delivers_to=_destinations(nodes),
         canonical_url=subject.canonical_url,
+        shop_name=shop_name,
     )
 
     def with_attributes(variants: list[Variant]) -> PageProduct:

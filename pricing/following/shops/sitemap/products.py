@@ -139,6 +139,11 @@ def end_listings(listings: Iterable[PageListing], *, doubt: str) -> list[PageLis
     return [replace(each, is_current=False, doubt=doubt if each.is_current or each.doubt else "") for each in listings]
 
 
+def without_shop_name(listings: Iterable[PageListing], shop_name: str) -> list[PageListing]:
+    """Renames the listings that an earlier reading has named after the shop, so that they keep their IDs."""
+    return [_rename(listing, listing.name.replace(shop_name, "")) for listing in listings]
+
+
 def _is_placeholder(listing: PageListing) -> bool:
     """Returns whether it was listed only to find its wine, without ever having a price that we could read."""
     return listing.in_stock and not listing.price

@@ -15,6 +15,7 @@ from typing import Any
 from django.utils import timezone
 
 from pricing import labels
+from pricing.corrections.shop_names import remove_shop_name
 from pricing.fetching.client import DisallowedError, Download, FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.fetching.robots import LONGEST_CRAWL_DELAY
@@ -29,8 +30,10 @@ from pricing.following.shops.sitemap.products import (
     dump_listings,
     end_listings,
     list_without_prices,
+    listing_id,
     load_listings,
     read_listings,
+    without_shop_name,
 )
 from pricing.following.shops.sitemap.sitemaps import is_followed
 from pricing.following.shops.sitemap.walk import ProductCopyError, Walk
@@ -140,12 +143,20 @@ class Visits:
             doubt = find_doubt(error, [listing.name for listing in before])
             if error.product is None or not doubt:
                 raise
+            before = self._forget_shop_name(page, before, error.product.shop_name)
             return list_without_prices(error.product, download.url, before, doubt=doubt)
-        listings = read_listings(product, download.url, before)
+        listings = read_listings(product, download.url, self._forget_shop_name(page, before, product.shop_name))
         if self._walk and any(listing.is_current for listing in listings):
             self._walk.refuse_copy(page, product.canonical_url or "")
         self.delivers_to |= product.delivers_to
         return listings
+
+    def _forget_shop_name(self, page: SitemapPage, before: list[PageListing], shop_name: str) -> list[PageListing]:
+        """Corrects the listings and wines that an earlier reading has named after the shop."""
+        ids = [listing_id(page.url_hash, each) for each in before if shop_name and shop_name in each.name]
+        if ids and self._source.merchant_id:
+            remove_shop_name(shop_name, merchant_id=self._source.merchant_id, source_ids=ids, now=timezone.now())
+        return without_shop_name(before, shop_name)
 
     def _is_elsewhere(self, page: SitemapPage, url: str) -> bool:
         """Returns whether a redirect has led to another site or market, or to a page that we read anyway."""

@@ -1,0 +1,1 @@
+"""Converts data that 0.5.0 has stored."""
