@@ -153,7 +153,8 @@ _PIECES = r"(?:unidade?s?|unid|unds|uds?|un|units?|pcs|pzas?|pz|pezzi|stuks|stuc
 _WOODEN = r"owc|occ|ocb|cbo|ohk|oc"  # abbreviations of “original wooden case” and “original carton”
 _CASE = (
     r"(?:cases?|box(?:es)?|packs?|pk|cartons?|cartone|caisses?|cass[ae]|cajas?|(?:holz)?kisten?|kartons?|coffrets?"
-    rf"|caixas?|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|(?:twin|duo|bi|tri|four|six|multi)pack|{_WOODEN})"
+    rf"|caixas?|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|(?:twin|duo|bi|tri|four|six|multi)pack"
+    rf"|^(?:kit|combo)(?=\s)|{_WOODEN})"
 )
 _ORIGINAL = r"(?:in\s+)?(?:original\s+)?(?:wooden\s+)?"
 _OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*/|\s+(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"

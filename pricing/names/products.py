@@ -18,7 +18,7 @@ _SIGNS_OF_WINE = frozenset({*GRAPES, WordKind.WINE, WordKind.STYLE, WordKind.CLA
 _WEAK_SIGNS = frozenset({WordKind.TIER, WordKind.SWEETNESS})  # spirits are called Reserve and Dry too
 _MIXED = re.compile(
     r"\b(?:mix(?:ed)?|assort\w+|variety|sampler|discovery|tasting|vertical\w*|horizontal\w*|duo|trio|each\s+of|advent\w*"
-    r"|mystery|gemischt\w*|probier\w+|kennenlern\w*|\w*paket|\w*pakket|decouverte|panache\w*|degusta\w+|mist[aoe]"
+    r"|mystery|combo|gemischt\w*|probier\w+|kennenlern\w*|\w*paket|\w*pakket|decouverte|panache\w*|degusta\w+|mist[aoe]"
     r"|mixt[aoe]|surtid[ao]|variad[ao]|gemengd\w*|proef\w+|bland(?:ad|et|lada|ede)\w*|sma[gk]e?(?:kasse|lada)|je\s+[0-9])\b"
 )
 # These also occur in the names of wines, so they only keep a case from adding a wine.
