@@ -1,5 +1,6 @@
 """A bottle, its vintages and a search hear of the same prices."""
 
+import re
 from datetime import timedelta
 from functools import partial
 
@@ -60,7 +61,7 @@ def everybody_hears():
     if not sent:
         return None
     assert len(sent) == len({email.to[0] for email in sent}) == 6, [(email.to, email.subject) for email in sent]
-    [price] = {email.subject.partition(" is ")[2].partition(" at ")[0] for email in sent}
+    [price] = {re.search(" (?:is|was) (.*?) (?:at|on) ", email.subject)[1] for email in sent}
     return price
 
 
@@ -143,6 +144,7 @@ def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts
     let_pass(30)
     end_offer(wine)
     offer(wine, 40)
+    emails("price-history")
     assert everybody_hears() == "£40.00"
 
 
