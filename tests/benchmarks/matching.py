@@ -3,6 +3,8 @@
 SQL creates a million armed alerts for a hundred thousand wines, and another hundred thousand alerts for one more wine.
 It times the handler with its commit: what matching adds to a claim and its ack. CPU times include Postgres.
 Last, one price meets 2,000 alerts for its wine, and another meets 2,000 searches.
+
+`--beside CHECKOUT` compares the CPU time with another checkout, for a twentieth of the wines, with 90 daily prices each.
 """
 
 from __future__ import annotations
@@ -16,7 +18,9 @@ import statistics
 import subprocess
 import sys
 import time
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
+from functools import partial
+from pathlib import Path
 from typing import Any
 
 from tests.benchmarks import server
@@ -24,6 +28,7 @@ from tests.benchmarks import server
 DATABASE = "bench-matching"
 BATCH = 200  # as in winecellar/routes.py
 HOT = "wn_hot"
+HERE = Path(__file__).parents[2]
 
 
 @dataclass(frozen=True)
@@ -33,6 +38,7 @@ class Size:
     people: int = 10_000
     watchers: int = 100_000
     batches: int = 200
+    days: int = 0  # of daily prices in the history
 
 
 # The alerts of a wine were created at different times, so they are spread over the disk. Targets are from 50 to 149.
@@ -42,7 +48,10 @@ INSERT INTO pricing_wine (id, name, producer, vintage, size_ml, colour, country,
 SELECT id, 'Wine ' || id, 'Producer', 2016, 750, 'red', 'France', 'Region', '', ''
 FROM (SELECT 'wn_' || n FROM generate_series(1, {wines}) n UNION ALL SELECT '{hot}') wine (id);
 INSERT INTO pricing_offer (merchant_id, wine_id, price_usd, occurred_at, event_id, seen_at)
-SELECT 'mch_1', id, 200, timestamptz '2026-01-01', 'evt_0', timestamptz '2026-01-01' FROM pricing_wine;
+SELECT 'mch_1', id, 200, now() - interval '1 day', 'evt_0', now() FROM pricing_wine;
+INSERT INTO pricing_pricehistory (wine_id, merchant_id, price_usd, observed_at, event_id, late, native_currency)
+SELECT id, 'mch_1', 190 + abs(hashtext(id || day)::bigint) % 20, now() - day * interval '1 day', 'evt_' || day, false, ''
+FROM generate_series(1, {days}) day, pricing_wine ORDER BY day DESC;
 INSERT INTO accounts_user (email, name, password, is_active, is_staff, is_superuser)
 SELECT 'p' || n || '@winecellar.example', '', '!', true, false, false
 FROM generate_series(1, greatest({people}, {watchers})) n;
@@ -64,23 +73,24 @@ def make(size: Size) -> None:
     """Creates a database with the product's tables, and the alerts in it."""
     server.create(DATABASE)
     child("migrate")
-    numbers = {"alerts": size.alerts, "wines": size.wines, "people": size.people, "watchers": size.watchers}
     with server.connect(DATABASE) as session:
-        session.execute(MAKE.format(**numbers, hot=HOT))
+        session.execute(MAKE.format(**asdict(size), hot=HOT))
         session.execute("VACUUM ANALYZE")
         session.execute("CHECKPOINT")
 
 
-def child(what: str, *arguments: str) -> Any:
-    """Runs a part of this module in a process with Django on the benchmark's database."""
+def child(what: str, *arguments: str, checkout: Path = HERE, database: str = DATABASE) -> Any:
+    """Runs a part of this module in a process with the code of a checkout, on the benchmark's database."""
     environment = {
         **os.environ,
-        "DATABASE_URL": server.url(DATABASE).replace("postgresql", "postgres"),
+        "DATABASE_URL": server.url(database).replace("postgresql", "postgres"),
         "DJANGO_SETTINGS_MODULE": "winecellar.settings",
         "LOG_LEVEL": "ERROR",
+        "PYTHONPATH": str(checkout),
     }
     done = subprocess.run(
-        [sys.executable, "-m", "tests.benchmarks.matching", "--child", what, *arguments],
+        [sys.executable, "-P", __file__, "--child", what, *arguments],
+        cwd=checkout,
         env=environment,
         capture_output=True,
         text=True,
@@ -112,10 +122,10 @@ def many_wines(*, wines: int, batches: int) -> dict[str, Any]:
     """Matches batches of prices of different wines. Returns the milliseconds per event for each batch."""
     dice, took = random.Random(5), []
     began_cpu = _cpu_seconds()
-    for number in range(batches):
+    for _ in range(batches):
         chosen = dice.sample(range(1, wines + 1), min(BATCH, wines))
         prices = {f"wn_{wine}": 60 + dice.randrange(100) for wine in chosen}
-        took.append(_match(prices, number) / len(prices) * 1000)
+        took.append(_match(prices) / len(prices) * 1000)
     ordered = sorted(took)
     return {
         "cpu_seconds": _cpu_seconds() - began_cpu,
@@ -131,7 +141,7 @@ def one_wine() -> dict[str, Any]:
     """Matches one price of the wine with a hundred thousand alerts."""
     before, began_mb = _count("alerts_notification"), _memory()
     began_cpu = _cpu_seconds()
-    seconds = _match({HOT: 140}, 0)
+    seconds = _match({HOT: 140})
     cpu_seconds = _cpu_seconds() - began_cpu
     commands = _count("alerts_notification") - before
     return {
@@ -181,9 +191,9 @@ def _cpu_seconds() -> float:
     return time.process_time() + session.user + session.system
 
 
-def _match(prices: dict[str, int], number: int) -> float:
+def _match(prices: dict[str, int]) -> float:
     """Returns the seconds of the handler and its commit for one price event of each of these wines."""
-    from datetime import UTC, datetime, timedelta
+    from datetime import UTC, datetime
     from decimal import Decimal
 
     from django.db import connection, transaction
@@ -192,7 +202,7 @@ def _match(prices: dict[str, int], number: int) -> float:
     from jobs.messages import Message, dumps, new_event_id
     from pricing.events import PriceChanged
 
-    at = datetime(2026, 2, 1, tzinfo=UTC) + timedelta(minutes=number)
+    at = datetime.now(UTC)
     events = [
         PriceChanged(new_event_id(), wine, "Wine", "mch_1", Decimal(200), Decimal(price), "USD", at)
         for wine, price in prices.items()
@@ -224,13 +234,35 @@ def _memory() -> float:
     return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
 
 
+def compare(other: Path, size: Size) -> None:
+    """Prints the CPU seconds of each checkout, twice and in turns. Each run has a copy of the database."""
+    make(size)
+    copy = f"{DATABASE}-copy"
+    print(f"{'':16}{'batches':>10}{'emails':>10}{'one wine':>10}{'alerts':>10}{'searches':>10}")
+    for checkout in (HERE, other, other, HERE):
+        server.create(copy, template=DATABASE)
+        run = partial(child, checkout=checkout, database=copy)
+        batches, hot = run("batches", str(size.wines), str(size.batches)), run("hot")
+        shared = run("shared", str(min(2_000, size.watchers)))
+        print(f"{'this checkout' if checkout == HERE else 'the other':16}", end="")
+        print(f"{batches['cpu_seconds']:10.2f}{batches['mails']:10}{hot['cpu_seconds']:10.2f}", end="")
+        print(f"{shared['alerts']:10.2f}{shared['searches']:10.2f}", flush=True)
+    server.drop(copy)
+    server.drop(DATABASE)
+
+
 def main() -> None:
     reader = argparse.ArgumentParser(description=__doc__)
     reader.add_argument("--quick", action="store_true", help="a hundredth of the size")
+    reader.add_argument("--beside", type=Path, metavar="CHECKOUT", help="compare with another checkout")
     reader.add_argument("--child", nargs="+", help=argparse.SUPPRESS)
     options = reader.parse_args()
     if options.child:
         print(json.dumps(run_child(options.child[0], options.child[1:])))
+        return
+    if options.beside:
+        with server.running():
+            compare(options.beside.resolve(), Size(50_000, 5_000, people=500, watchers=10_000, batches=10, days=90))
         return
     size = Size(alerts=10_000, wines=1_000, people=100, watchers=1_000, batches=20) if options.quick else Size()
     with server.running():
