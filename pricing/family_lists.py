@@ -12,11 +12,11 @@ from uuid import UUID
 from django.db.models import F
 
 from pricing import labels
+from pricing.history.price_drops import StoredDrops
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.offers.selectors import load_offers
 from pricing.selectors import ListedWine, price_for_reader
-from pricing.times import WEEK
 from pricing.vintages import members_of
 
 MAX_PRICED = 12  # the cheapest members of a family in a list, among which the reader's best price is sought
@@ -25,7 +25,7 @@ MAX_ON_PAGE = 200
 
 
 def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) -> list[ListedWine]:
-    """Returns a row for the family of each wine, with the member that is the reader's best offer: 3 queries.
+    """Returns a row for the family of each wine, with the member that is the reader's best offer: 4 queries.
 
     `is_narrow`: the wines were asked for by vintage, size, price or shop, so no other member may replace them.
     """
@@ -39,10 +39,10 @@ def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) ->
     for member in members_of({wine.family_id for wine in wines}).order_by(cheapest_first, "pk"):
         members[member.family_id].append(member)
     choices = {wine: [wine] if is_narrow else _list_choices(wine, members[wine.family_id]) for wine in wines}
-    offers = load_offers({choice.pk for of_wine in choices.values() for choice in of_wine}, earlier=now - WEEK)
+    drops = StoredDrops({choice.pk for of_wine in choices.values() for choice in of_wine}, now=now)
     rows = []
     for wine in wines:
-        best = min((price_for_reader(choice, offers) for choice in choices[wine]), key=_preference)
+        best = min((price_for_reader(choice, drops.offers, drops) for choice in choices[wine]), key=_preference)
         vintages = _name_vintages(members[wine.family_id])
         row = replace(best, found_id=wine.pk, vintages=vintages, is_any_vintage=not is_narrow)
         rows.append(replace(row, stands_for_all=bool(vintages) and not is_narrow))

@@ -11,19 +11,19 @@ from django.urls import reverse
 
 from pricing.currencies.display_currency import current_reader
 from pricing.history.observations import load_observations
+from pricing.history.price_drops import StoredDrops, WinePriceDrop
 from pricing.models import AnyOffer, Wine
 from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.offers.selectors import CurrentOffer, WineOffers, load_offers
 from pricing.shopper import Shopper
 from pricing.terms import PLAIN
-from pricing.times import WEEK
 
 CHART_PERIOD = timedelta(days=90)
 
 
 @dataclass(frozen=True, slots=True)
 class ListedWine:
-    """A wine with the reader's best price now and a week ago. `offers` are in stock, but may not count for them.
+    """A wine with the reader's best offer, and its `drop` if it is reduced. `offers` are in stock, but may not count.
 
     In a list of families, `found_id` is the member that search has found, and `vintages` are those of the family, if it
     has several. `stands_for_all`: the wine was chosen among them for its price, and not for its vintage.
@@ -32,8 +32,8 @@ class ListedWine:
 
     wine: Wine
     best: CurrentOffer | None
-    week_ago: Decimal | None
     offers: Sequence[CurrentOffer] = ()
+    drop: WinePriceDrop | None = None
     found_id: str = ""
     vintages: str = ""
     stands_for_all: bool = False
@@ -93,17 +93,18 @@ class WinePrices:
 
 
 def list_wines(wine_ids: Sequence[str], *, now: datetime) -> list[ListedWine]:
-    """Returns these wines in this order, with their best prices now and a week ago: 2 queries."""
+    """Returns these wines in this order, with the reader's best prices: 3 queries."""
     wines = Wine.objects.in_bulk(wine_ids)
-    offers = load_offers(wine_ids, earlier=now - WEEK)
-    return [price_for_reader(wines[wine_id], offers) for wine_id in wine_ids if wine_id in wines]
+    drops = StoredDrops(wine_ids, now=now)
+    return [price_for_reader(wines[wine_id], drops.offers, drops) for wine_id in wine_ids if wine_id in wines]
 
 
-def price_for_reader(wine: Wine, offers: WineOffers) -> ListedWine:
+def price_for_reader(wine: Wine, offers: WineOffers, drops: StoredDrops | None = None) -> ListedWine:
     reader = current_reader()
     in_stock = offers.in_stock(reader, wine.pk)
     best = next(filter(reader.counts, in_stock), None)
-    return ListedWine(wine, best, offers.earlier_best(reader, wine.pk), in_stock, lapsed=offers.last_lapsed(wine.pk))
+    drop = drops.of(wine.pk, reader) if drops else None
+    return ListedWine(wine, best, in_stock, drop, lapsed=offers.last_lapsed(wine.pk))
 
 
 def merchant_names(wine_id: str) -> dict[str, str]:

@@ -18,7 +18,7 @@ from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
 from pricing.freshness import lapses
-from pricing.history import price_drops
+from pricing.history import reduction_store
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
@@ -38,8 +38,8 @@ MINUTE, HOUR = timedelta(minutes=1), timedelta(hours=1)
 NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
 
 SCHEDULE = [
-    # Finds the week's price drops for the search, the home page and the weekly email.
-    Job("price-drops", "*/15 * * * *", price_drops.refresh,
+    # Finds the reduced wines for the search, the home page and the weekly email.
+    Job("price-drops", "*/15 * * * *", reduction_store.refresh,
         heartbeat=HOUR, time_limit=5 * MINUTE),
     # Rebuilds the search documents of another version, and converts their prices by the latest rates.
     Job("search-documents", "50 * * * *", search_index.update_outdated,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from datetime import datetime
-from decimal import Decimal
 
 from alerts.cover.countries import find_countries
 from alerts.cover.found import find_cheapest
@@ -59,6 +58,3 @@ class AlertOffers:
     def best(self, alert: Alert) -> CurrentOffer | None:
         """Returns the cheapest offer that counts for an alert, priced in its currency."""
         return self.offers.best(self.shopper(alert), *self.wine_ids(alert))
-
-    def earlier_best(self, alert: Alert) -> Decimal | None:
-        return self.offers.earlier_best(self.shopper(alert), *self.wine_ids(alert))

@@ -42,5 +42,5 @@ def find_coverage(search: SavedSearch, *, shopper: Shopper, target: Decimal | No
     return SearchCoverage(
         reach=make_reach(wine_ids, find_stockists(wine_ids), shopper, has_more=len(found) > MAX_COUNTED),
         met=sum(target is None or offer.price <= target for offer in counted),
-        cheapest=[ListedWine(wines[offer.wine_id], offer, week_ago=None) for offer in shown],
+        cheapest=[ListedWine(wines[offer.wine_id], offer) for offer in shown],
     )

@@ -21,8 +21,8 @@ from jobs.messages import Message
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.subscriptions import Apply
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, WINE_CORRECTED
-from pricing.history import daily_store
-from pricing.models import Availability, BiggestDrop, MovedPrice, PriceHistory, RemovedPrice
+from pricing.history import daily_store, reduction_store
+from pricing.models import Availability, MovedPrice, PriceHistory, RemovedPrice
 from pricing.terms import PLAIN
 
 CONSUMER = "price-history"
@@ -140,7 +140,7 @@ def following_corrections(handle: Apply) -> Apply:
         wine_ids = sorted(corrected | set(receivers.distinct()))
         _move_rows(wine_ids)
         daily_store.rebuild(wine_ids)
-        BiggestDrop.objects.filter(wine__in=wine_ids).delete()
+        reduction_store.forget_wines(wine_ids)
 
     return apply
 

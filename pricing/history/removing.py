@@ -7,7 +7,7 @@ from datetime import datetime
 
 from django.db import transaction
 
-from pricing.history import daily_store
+from pricing.history import daily_store, reduction_store
 from pricing.history.price_history import PRICE_COLUMNS
 from pricing.models import AnyOffer, PriceHistory, RemovedPrice
 
@@ -37,6 +37,7 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
         RemovedPrice.objects.bulk_create(removed)
         found.delete()
         daily_store.rebuild([wine_id])
+        reduction_store.forget_wines([wine_id])
     return removed
 
 
@@ -52,4 +53,5 @@ def restore_prices(*, wine_id: str, event_ids: Sequence[str]) -> list[RemovedPri
         )
         rows.delete()
         daily_store.rebuild([wine_id])
+        reduction_store.forget_wines([wine_id])
     return restored

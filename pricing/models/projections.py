@@ -125,8 +125,33 @@ class DailyPrice(models.Model):
         return f"{self.wine_id} {self.day}: {self.low} to {self.high}"
 
 
+class Reduction(models.Model):
+    """How far a wine is below its usual price, among the offers that count for some readers. See reduction_store.py.
+
+    Each wine in stock has a general row, without a `percent` unless it is reduced. Other rows are always reductions.
+    """
+
+    wine = models.ForeignKey("pricing.Wine", on_delete=models.DO_NOTHING, related_name="+", db_constraint=False)
+    offers = models.TextField(help_text="The merchants and terms of the offers that count.")
+    is_general = models.BooleanField(help_text="These are the offers with tax of all shops.")
+    percent = models.DecimalField(max_digits=4, decimal_places=1, null=True)
+    usual_price = native_price_field("As the merchant stated it.")
+    usual_currency = models.CharField(max_length=3, blank=True)
+    fell_at = models.DateTimeField(null=True)
+    checked_at = models.DateTimeField()
+
+    class Meta:
+        indexes = (
+            models.Index(name="pricing_reduction_percent", fields=["percent"], condition=Q(percent__isnull=False)),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.wine_id}: {self.percent or 0}% less"
+
+
+# Remove after 0.6.0: 0.5.0 reads and writes this table.
 class BiggestDrop(models.Model):
-    """A wine whose best price fell by 5% or more in the last week. `price_drops.refresh` writes the list."""
+    """A wine whose best price fell by 5% or more in a week."""
 
     wine = models.OneToOneField("pricing.Wine", on_delete=models.CASCADE, primary_key=True, related_name="+")
     price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS)

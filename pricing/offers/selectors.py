@@ -22,7 +22,6 @@ from pricing.offers import labels
 from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.store import SHOP_OFFERS
 from pricing.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
-from pricing.times import WEEK
 
 # The price that each `offer` had at `earlier`, if it was in stock then. An offer that has not changed since had its
 # price already: the history may not have it yet. An offer that has returned from a lapse has kept its price meanwhile.
@@ -40,25 +39,14 @@ EARLIER_PRICE = """LATERAL (
             ORDER BY change.observed_at DESC, change.id DESC LIMIT 1) IS NOT TRUE
      ORDER BY observed_at DESC, id DESC LIMIT 1)
 ) earlier"""
-# The first price since then of each `offer` that had no `earlier` one, if it has sent another since.
-FIRST_PRICE = """LATERAL (
-    SELECT observed_at, price_usd, native_price, coalesce(native_currency, '') AS native_currency
-    FROM pricing_pricehistory history
-    WHERE earlier.price_usd IS NULL AND history.wine_id = offer.wine_id
-      AND observed_at > %(earlier)s AND observed_at < offer.occurred_at
-      AND history.merchant_id = offer.merchant_id AND history.terms = offer.terms AND NOT late
-    ORDER BY observed_at, id LIMIT 1
-) first"""
 # In SQL, because Django needs longer to build this query than Postgres to run it, and most pages do.
 OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)}, website,
        offer.price_usd, offer.native_price, offer.native_currency, occurred_at, withdrawn_at,
        coalesce(withdrawn_at = lapsed_at, false) AS is_lapsed,
        earlier.price_usd AS earlier_usd, earlier.native_price AS earlier_native,
-       earlier.native_currency AS earlier_currency,
-       first.observed_at AS first_at, first.price_usd AS first_usd, first.native_price AS first_native,
-       first.native_currency AS first_currency, {", ".join(OFFER_DETAILS)}
-FROM {SHOP_OFFERS} offer LEFT JOIN {EARLIER_PRICE} ON true LEFT JOIN {FIRST_PRICE} ON true
+       earlier.native_currency AS earlier_currency, {", ".join(OFFER_DETAILS)}
+FROM {SHOP_OFFERS} offer LEFT JOIN {EARLIER_PRICE} ON true
 WHERE wine_id = ANY(%(wine_ids)s) ORDER BY merchant_name, terms
 """  # noqa: S608  (constants)
 
@@ -67,9 +55,8 @@ WHERE wine_id = ANY(%(wine_ids)s) ORDER BY merchant_name, terms
 class CurrentOffer(OfferConditions):
     """A merchant's offer of a wine. `stated` is what the merchant asks, and `price` is that in the shopper's currency.
 
-    `earlier` is its price at the time that was asked for, if it was in stock then. Otherwise `first` is its first price
-    after that time, unless that is the current one. `url` leads to the wine's page at the merchant, or to the
-    merchant's website. `details` are the fields of OfferDetails by name.
+    `earlier` is its price at the time that was asked for, if it was in stock then. `url` leads to the wine's page at
+    the merchant, or to the merchant's website. `details` are the fields of OfferDetails by name.
     """
 
     wine_id: str
@@ -77,7 +64,6 @@ class CurrentOffer(OfferConditions):
     stated: CurrencyAmount
     current: ObservedPrice
     earlier: ObservedPrice | None
-    first: ObservedPrice | None = None
     seen_at: datetime
     withdrawn_at: datetime | None = None
     is_lapsed: bool = False  # it has ended because we could no longer confirm it
@@ -97,10 +83,6 @@ class CurrentOffer(OfferConditions):
     def last_seen_label(self) -> str:
         """Returns “last seen 24 Nov 2026”, or "" if the offer was confirmed recently."""
         return labels.describe_last_seen(labels.last_seen_day(self.seen_at, now=timezone.now()))
-
-    @property
-    def is_seen_this_week(self) -> bool:
-        return timezone.now() - self.seen_at < WEEK
 
     @property
     def tax_label(self) -> str:
@@ -139,18 +121,6 @@ class WineOffers:
         """Returns the cheapest offer in stock that counts for the shopper."""
         return next(filter(shopper.counts, self.in_stock(shopper, *wine_ids)), None)
 
-    def earlier_best(self, shopper: Shopper, *wine_ids: str) -> Decimal | None:
-        """Returns the shopper's best price at the earlier time, by today's rates.
-
-        A wine that had none then starts at the lowest of its offers' first prices, once one of them has changed. So a
-        cheaper shop that we have only begun to follow is no change. Nor is one that we can no longer read.
-        """
-        offers = [offer for offer in self.of(*wine_ids) if shopper.counts(offer) and not offer.is_lapsed]
-        prices = [offer.earlier for offer in offers if offer.earlier]
-        if not prices and any(offer.first and stated_price(offer.first) != offer.stated for offer in offers):
-            prices = [offer.first or offer.current for offer in offers if offer.first or not offer.withdrawn_at]
-        return min((self.converter.convert(stated_price(price), shopper.currency) for price in prices), default=None)
-
     def price_for(self, shopper: Shopper, wine_id: str) -> Callable[[ObservedPrice], Decimal | None]:
         """Returns a function that converts a wine's observed prices. It gives None for those that do not count."""
         counts = {offer.key: shopper.counts(offer) for offer in self.of(wine_id)}
@@ -183,10 +153,6 @@ def _current_offer(row: Any, earlier_at: datetime | None) -> CurrentOffer:
     if earlier_at and row.earlier_usd is not None:
         price = (row.earlier_usd, row.earlier_native, row.earlier_currency)
         earlier = ObservedPrice(earlier_at, row.merchant_id, *price, row.terms)
-    first = None
-    if row.first_at:
-        price = (row.first_usd, row.first_native, row.first_currency)
-        first = ObservedPrice(row.first_at, row.merchant_id, *price, row.terms)
     stated = stated_price(current)
     return CurrentOffer(
         **{name: getattr(row, name) for name in CONDITIONS},
@@ -195,7 +161,6 @@ def _current_offer(row: Any, earlier_at: datetime | None) -> CurrentOffer:
         stated=stated,
         current=current,
         earlier=earlier,
-        first=first,
         withdrawn_at=row.withdrawn_at,
         is_lapsed=row.is_lapsed,
         url=row.url or row.website,

@@ -1,7 +1,7 @@
 """Finds the week's new and reduced wines: all of them, and those of the producers that people own or watch.
 
-A wine is new if it is in stock and all its offers arrived within the week. It is reduced if price_drops.py has stored
-its drop. Only wines with a search document count, so no private ones.
+A wine is new if it is in stock and all its offers arrived within the week. It is reduced if reduction_store.py has
+found that it fell within the week. Only wines with a search document count, so no private ones.
 """
 
 from __future__ import annotations
@@ -40,6 +40,7 @@ NEW_IDS = f"""
 SELECT wine_id FROM pricing_arrival arrival WHERE arrived_at > %(since)s
 GROUP BY wine_id HAVING NOT EXISTS ({OLDER_OFFERS})
 """  # noqa: S608  (constants)
+WEEKS_DROPS = "SELECT * FROM pricing_reduction WHERE is_general AND percent IS NOT NULL AND fell_at > %(since)s"
 LARGEST_KEY = 10**8
 FILTERS = {
     # The latest first, by the minute.
@@ -50,8 +51,8 @@ FILTERS = {
     ),
     # The biggest drop first.
     REDUCED: NewsFilter(
-        "offers > 0 AND wine_id IN (SELECT wine_id FROM pricing_biggestdrop)",
-        "(SELECT 1000 - (10 * percent)::int FROM pricing_biggestdrop WHERE wine_id = document.wine_id)",
+        f"offers > 0 AND wine_id IN (SELECT wine_id FROM ({WEEKS_DROPS}) reduced)",  # noqa: S608  (constants)
+        "(SELECT 1000 - (10 * percent)::int FROM pricing_reduction WHERE wine_id = document.wine_id AND is_general)",
     ),
 }
 MINUTE = "date_trunc('minute', arrived_at AT TIME ZONE 'UTC')"  # as in the index pricing_arrival_minute
@@ -85,7 +86,7 @@ def _select_first(*, among: str = "true", with_document: str = "true") -> str:
     """  # noqa: S608  (constants)
     reduced = f"""
     SELECT '{REDUCED}' AS kind, -percent AS key, wine_id, family_id, rank, place
-    FROM (SELECT * FROM pricing_biggestdrop WHERE {among} ORDER BY percent DESC) news, {document}
+    FROM ({WEEKS_DROPS} AND {among} ORDER BY percent DESC) news, {document}
     ORDER BY percent DESC, rank, place LIMIT %(length)s
     """  # noqa: S608  (constants)
     return f"""

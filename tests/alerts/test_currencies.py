@@ -12,8 +12,8 @@ from django.utils import timezone
 from alerts.deliver.digest import content, generate
 from alerts.models import Alert, Digest, Notification
 from jobs.worker.process.worker import drain
-from pricing.history import price_drops
-from pricing.models import ExchangeRate
+from pricing.history import reduction_store
+from pricing.models import ExchangeRate, Reduction
 from pricing.money.amounts import format_money
 from tests.alerts.market import CURRENCIES, ask, emails, page, plain, sell, sell_out, set_rates, subjects
 from tests.cast import person, wine
@@ -37,7 +37,7 @@ def test_a_rise_is_no_low_when_the_currency_has_fallen():
     assert subjects() == []
     shown = page()
     assert "€39.50 at Shop DE" in shown
-    assert "up 1% this week" in shown
+    assert "Reduced" not in shown
     assert "Lowest price we’ve seen: €39.00" in shown
     history = page("/wines/wn_4417?range=all").partition("Price history")[2].partition("Offers")[0]
     assert set(re.findall(r"€3[0-9]\.[0-9]{2}", history)) == {
@@ -211,7 +211,7 @@ def test_a_weekly_summary_has_the_shops_amounts_and_no_drop_by_the_rate():
     assert [drop.name for drop in content.from_json(Digest.objects.get().facts).drops] == ["Talbot 2016"]
     drain(["digest-delivery"])
     [email] = emails()
-    assert "≈ €80.00 (£80.00) at Shop GB, was ≈ €85.00 (£85.00) (6% less)" in plain(email.body)
+    assert "≈ €80.00 (£80.00) at Shop GB, usually ≈ €85.00 (£85.00) (6% less)" in plain(email.body)
 
 
 def test_a_cellar_is_worth_the_shops_amount_whatever_the_rate():
@@ -297,8 +297,8 @@ def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
         assert subjects() == []
     assert Notification.objects.count() == notified
     now = timezone.now() - timedelta(days=market.days_ago)
-    assert price_drops.find_biggest_drops(now=now) == 0
-    assert price_drops.biggest_drops([wine().pk], earlier=now - timedelta(days=7), limit=1) == []
+    reduction_store.check_wines([wine().pk], now=now + timedelta(days=14))
+    assert {row.percent for row in Reduction.objects.all()} == {None}
 
 
 @pytest.mark.sampled

@@ -55,7 +55,7 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
     assert make(lambda people, on: dict.fromkeys(people, worth)) == 1
     drain()
     (message,) = mail.outbox
-    assert message.subject == "Your week: Ch. Montrose 2016 fell 18%, 1 alert"
+    assert message.subject == "Your week: Ch. Montrose 2016 is reduced by 18%, 1 alert"
     assert message.to == ["alice@winecellar.example"]
     for text in parts(message):
         for fact in (
@@ -72,7 +72,7 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
         assert f"https://cellar.example/alerts/{price_alert.pk}" in text
         assert f"https://cellar.example/alerts/{met.pk}" in text
     assert rows(parts(message)[1]) == [
-        ["Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026)", "$164.00 $200.00 18% less"],
+        ["Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026)", "$164.00 18% less usually $200.00"],
         ["Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026)", "$164.00 your price $170.00"],
         ["Ch. Montrose 2016 your price $150.00 · last seen 13 Mar 2026", "$164.00 9% above"],
     ]
@@ -188,7 +188,7 @@ def test_names_with_markup_and_newlines_stay_text() -> None:
     drain()
     (message,) = mail.outbox
     assert "Bcc" not in message.message()
-    assert message.subject.startswith("Your week: Evil Bcc: all@example.org <b>Cru</b> 2016 fell 18%")
+    assert message.subject.startswith("Your week: Evil Bcc: all@example.org <b>Cru</b> 2016 is reduced by 18%")
     text, html = parts(message)
     assert "<b>Cru</b>" in text
     assert "<b>Cru</b>" not in html

@@ -88,10 +88,10 @@ def test_json_keeps_all_digits() -> None:
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"drops": [drop("Ch. Montrose 2016", "200", "164")]}, "Your week: Ch. Montrose 2016 fell 18%"),
+        ({"drops": [drop("Ch. Montrose 2016", "200", "164")]}, "Your week: Ch. Montrose 2016 is reduced by 18%"),
         (
             {"drops": [drop("a", "4", "2"), drop("b", "4", "3")], "fired": [FIRED]},
-            "Your week: a fell 50% and 1 more fell, 1 alert",
+            "Your week: a and 1 more are reduced, 1 alert",
         ),
         ({"fired": [FIRED] * 3}, "Your week: 3 alerts"),
         ({"cellar": CellarChange("EUR", Decimal(1), Decimal(2))}, "Your week: your cellar’s value changed"),

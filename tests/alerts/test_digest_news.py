@@ -19,7 +19,7 @@ from tests.alerts.digests import make
 from tests.alerts.test_digest import parts
 from tests.cast import alert, merchant, person, wine
 from tests.cellars.cast import bottle, cellar
-from tests.pages.cellar import arrived
+from tests.pages.cellar import arrived, asked, offered
 from tests.pages.html import rows
 from tests.pages.test_news import new, reduced, update
 from winecellar.accounts.models import User
@@ -58,8 +58,8 @@ def test_my_producers_come_first_and_are_a_reason_for_an_email():
     assert lines() == [
         ["Chablis Valmur Raveneau 2016 (Magnum, 1.5 l) Your producer · Merchant X", "$50.00"],
         ["Talbot 2016 Merchant X", "$50.00"],
-        ["Chablis Butteaux Raveneau 2016 Your producer · Merchant X", "$90.00 $100.00 10% less"],
-        ["Gloria 2016 Merchant X", "$50.00 $100.00 50% less"],
+        ["Chablis Butteaux Raveneau 2016 Your producer · Merchant X", "$90.00 10% less usually $100.00"],
+        ["Gloria 2016 Merchant X", "$50.00 50% less usually $100.00"],
     ]
     assert mail.outbox[0].subject.endswith("is new, and more from your producers")
     client = Client()
@@ -78,6 +78,41 @@ def test_an_email_that_is_sent_anyway_has_the_other_wines_and_no_drop_twice():
         ["wn_1", "wn_2"],
         ["wn_4"],
     ]
+
+
+def store_without_usual_prices():
+    """Gives the summary the older form, in which each wine cost $120 a week before."""
+    digest = Digest.objects.get()
+    del digest.facts["by_usual_prices"]
+    for line in (*digest.facts["drops"], *digest.facts["reduced"]):
+        line["before"] = "120.00"
+    digest.save()
+
+
+@pytest.mark.parametrize("alert_for", ["3", "4"])
+def test_a_queued_email_without_usual_prices_gets_them_and_loses_wines_that_are_not_reduced(alert_for):
+    alert("20", wine=wine(alert_for))
+    own()
+    make_now()
+    store_without_usual_prices()
+    asked("50", days=80, by=merchant(), of=wine("3"))
+    assert [price for _, price in lines() if "less" in price] == ["$90.00 10% less usually $100.00"]
+
+
+def test_an_email_without_usual_prices_that_may_have_arrived_claims_none():
+    own()
+    make_now()
+    store_without_usual_prices()
+    Digest.objects.update(open_attempts=1)
+    assert lines()[-1] == ["Gloria 2016 Merchant X", "$50.00 58% less was $120.00"]
+
+
+def test_the_usual_price_of_an_alert_for_one_shop_is_that_shops():
+    asked("200", days=30, by=merchant("083", "Dear"), of=wine("3"))
+    offered("150", days=1, by=merchant("083"), of=wine("3"))
+    alert("20", wine=wine("3"), merchant=merchant("083"))
+    make_now()
+    assert lines()[0] == ["Gloria 2016 Dear", "$150.00 25% less usually $200.00"]
 
 
 def test_the_prices_are_those_of_the_readers_currency_and_country():

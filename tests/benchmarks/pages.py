@@ -37,6 +37,7 @@ class Size:
     requests: int = 200
     bottles: int = 20_000
     notes: int = 10_000
+    recent: int = 8  # further prices of each offer, in the last 90 days
 
 
 MAKE = """
@@ -57,7 +58,7 @@ SELECT 'mch_' || m, 'wn_' || n, 10 + (n * 7919 + m * 104729) % 30000 / 100.0,
 FROM generate_series(1, {wines}) n, generate_series(1, 1 + n % {merchants}) m WHERE n % 20 <> 0;
 INSERT INTO pricing_pricehistory (wine_id, merchant_id, price_usd, observed_at, event_id, late)
 SELECT 'wn_' || w, 'mch_' || 1 + k % (1 + w % {merchants}), 10 + (w * 7919 + k * 31) % 30000 / 100.0,
-       now() - interval '400 days' + k * interval '400 days' / {each}, 'evt', false
+       now() - interval '400 days' + k * interval '310 days' / {each}, 'evt', false
 FROM generate_series(1, {each}) k, generate_series(1, {wines}) w;
 INSERT INTO accounts_user (email, name, password, is_active, is_staff, is_superuser)
 SELECT 'p' || n || '@winecellar.example', '', '!', true, false, false FROM generate_series(1, {people}) n;
@@ -146,7 +147,7 @@ def measure_home(size: Size) -> None:
     collector = User.objects.get(email=pages_collector.EMAIL)
     readers = {VISITOR: people, "first page, signed in": people, "a collector's first page": [collector]}
     for percent in (pages_news.USUAL_PERCENT, 10 * pages_news.USUAL_PERCENT):
-        print_heading(pages_news.replace_news(percent))
+        print_heading(pages_news.replace_news(percent, prices=size.recent))
         for kind, users in readers.items():
             measure_page(kind, lambda person: "/", users, size.requests)
 
@@ -199,7 +200,7 @@ def measure(size: Size) -> None:
         "settings of mail": lambda person: "/account/notifications",
         "my account": lambda person: "/account",
     }
-    print_heading(pages_news.replace_news(pages_news.USUAL_PERCENT))
+    print_heading(pages_news.replace_news(pages_news.USUAL_PERCENT, prices=size.recent))
     for kind, path in kinds.items():
         measure_page(kind, path, people, size.requests)
     collector = User.objects.get(email=pages_collector.EMAIL)
@@ -245,6 +246,7 @@ def main() -> None:
     parser.add_argument("--alerts", type=int, default=Size.alerts)
     parser.add_argument("--history", type=int, default=Size.history)
     parser.add_argument("--requests", type=int, default=Size.requests)
+    parser.add_argument("--recent", type=int, default=Size.recent, help="prices of each offer in the last 90 days")
     parser.add_argument("--home", action="store_true", help="only the home page, also with ten times the news")
     parser.add_argument("--keep", action="store_true", help="measure in the database of the run before, and keep it")
     parser.add_argument("--child", help=argparse.SUPPRESS)
@@ -254,7 +256,7 @@ def main() -> None:
         in_child(options.child, Size(**json.loads(options.size)))
         return
     people = max(options.alerts // 20, 50)
-    size = Size(options.wines, options.alerts, people, options.history, options.requests)
+    size = Size(options.wines, options.alerts, people, options.history, options.requests, recent=options.recent)
     with server.running():
         if not options.keep or not server.execute(f"SELECT 1 FROM pg_database WHERE datname = '{DATABASE}'"):
             make(size)

@@ -10,15 +10,17 @@ USUAL_PERCENT = 5
 LOT = "mod(abs(hashtext(wine_id)::bigint), 100)"
 NUMBER = "substr(wine_id, 4)::int"
 STATEMENTS = (
-    "DELETE FROM pricing_pricehistory WHERE event_id = 'last week'",
+    f"UPDATE pricing_anyoffer SET occurred_at = now() - mod({NUMBER}, 6) * interval '1 day'",
+    "DELETE FROM pricing_pricehistory WHERE event_id = 'recent'",
+    # Each price is a few cents above or below the one before it.
     f"""
     INSERT INTO pricing_pricehistory (wine_id, merchant_id, price_usd, observed_at, event_id, late)
     SELECT wine_id, merchant_id,
-           price_usd / CASE WHEN {LOT} < %(percent)s THEN 0.9 - 0.05 * mod({NUMBER} / 7, 5) ELSE 1 END,
-           now() - interval '7 days', 'last week', false
-    FROM pricing_anyoffer
+           price_usd / CASE WHEN {LOT} < %(percent)s THEN 0.9 - 0.05 * mod({NUMBER} / 7, 5) ELSE 1 END
+           + mod(step, 7) / 100.0,
+           occurred_at - step * interval '90 days' / %(prices)s, 'recent', false
+    FROM generate_series(%(prices)s::int, 1, -1) step, pricing_anyoffer
     """,
-    f"UPDATE pricing_anyoffer SET occurred_at = now() - mod({NUMBER}, 6) * interval '1 day'",
     "DELETE FROM pricing_arrival",
     f"""
     INSERT INTO pricing_arrival (wine_id, merchant_id, terms, arrived_at)
@@ -30,20 +32,26 @@ STATEMENTS = (
 )
 
 
-def replace_news(percent: int) -> str:
-    """Makes this percentage of the wines in stock reduced, and as many new: 50 at most. Returns how many they are."""
+def replace_news(percent: int, *, prices: int) -> str:
+    """Makes this percentage of the wines in stock reduced, and as many new: 50 at most. Returns how many they are.
+
+    Each offer gets so many `prices` in the 90 days before its current one.
+    """
     from django.db import connection
     from django.utils import timezone
 
-    from pricing.history import price_drops
-    from pricing.models import Arrival
+    from pricing.history import reduction_store
+    from pricing.models import Arrival, Reduction, Wine
     from pricing.times import WEEK
 
     with connection.cursor() as cursor:
         for statement in STATEMENTS:
-            cursor.execute(statement, {"percent": percent})
+            cursor.execute(statement, {"percent": percent, "prices": prices})
         cursor.execute("VACUUM ANALYZE pricing_pricehistory, pricing_anyoffer, pricing_arrival")
-        reduced = price_drops.find_biggest_drops(now=timezone.now())
-        cursor.execute("VACUUM ANALYZE pricing_biggestdrop")
+        wine_ids = list(Wine.objects.values_list("pk", flat=True))
+        for start in range(0, len(wine_ids), 2_000):
+            reduction_store.check_wines(wine_ids[start : start + 2_000], now=timezone.now())
+        cursor.execute("VACUUM ANALYZE pricing_reduction")
+    reduced = Reduction.objects.filter(is_general=True, percent__isnull=False).count()
     new = Arrival.objects.filter(arrived_at__gt=timezone.now() - WEEK).values("wine").distinct().count()
     return f"{reduced:,} reduced and {new:,} new wines"

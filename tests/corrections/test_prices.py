@@ -11,15 +11,15 @@ from django.utils import timezone
 
 from jobs.testing import run_pending
 from pricing.corrections.errors import CorrectionError
-from pricing.history import price_drops, removing
+from pricing.history import reduction_store, removing
 from pricing.models import (
     Availability,
-    BiggestDrop,
     Correction,
     HeldPrice,
     Listing,
     Offer,
     PriceHistory,
+    Reduction,
     RemovedPrice,
     Wine,
     WineAlias,
@@ -68,12 +68,13 @@ def test_a_move_takes_the_wrong_shops_prices_out_of_the_first_wines_history():
     sell("y", A, 300, days_ago=20)
     sell("x", A, 35, days_ago=2, arrives=True)
     work()
-    assert price_drops.find_biggest_drops(now=timezone.now()) == 1
+    reduction_store.check_wines([A], now=timezone.now())
+    assert Reduction.objects.get().usual_price == 300
     new = move("x", None).target_id
     work()
     assert (offers(A), history(A), summary(A)) == ({"y": 300}, [300], (300, 300))
     assert (offers(new), history(new), summary(new)) == ({"x": 35}, [35], (35, 35))
-    assert not BiggestDrop.objects.exists()
+    assert not Reduction.objects.exists()
     assert WineDocument.objects.get(wine=new).best_usd == 35
     assert_rebuilds_the_same()
 

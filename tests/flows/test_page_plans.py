@@ -13,7 +13,7 @@ from alerts.models import Decision, Digest, Notification
 from tests.cast import NOW, alert, merchant, person, wine
 from tests.cellars.cast import bottle
 from tests.flows.test_plans import nodes
-from tests.pages.cellar import fill_cellar, left, project
+from tests.pages.cellar import fill_cellar, left, project, refresh_price_drops
 from winecellar.cellars.matching.facts import describe_bottles
 from winecellar.cellars.models import BottlePhoto, Cellar, Consumption, LabelPhoto, Valuation, ValuationLines
 from winecellar.purchases.models import Entry, Purchase, StockItem
@@ -33,6 +33,7 @@ COPIES = {
     "pricing_pricehistory": {"wine_id": "'wn_o' || n % 100"},
     "pricing_availability": {"wine_id": "'wn_o' || n % 100"},
     "pricing_dailyprice": {"wine_id": "'wn_o' || n"},
+    "pricing_reduction": {"wine_id": "'wn_o' || n"},
     "alerts_alert": {"id": "1000000 + n", "user_id": "1000000 + n % 100", "wine_id": "'wn_o' || n % 100"},
     "alerts_decision": {"alert_id": "1000000 + n", "event_id": "'evt_o' || n"},
     "alerts_notification": {"alert_id": "1000000 + n % 100", "event_id": "'evt_o' || n", "read_at": "now()"},
@@ -82,6 +83,7 @@ def fill() -> dict[str, Any]:
     fill_cellar()
     left("083", days=1)
     project()
+    refresh_price_drops()
     alice, montrose = person("alice"), wine()
     price_alert, mine = alert("140.00"), bottle(montrose)
     Decision.objects.create(alert=price_alert, event_id="evt_1", outcome="mailed", reason="below your price")

@@ -9,7 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.messages import new_event_id
-from pricing.history import daily_store, price_drops
+from pricing.history import daily_store, reduction_store
 from pricing.models import Arrival, Availability, Merchant, Offer, PriceHistory, Wine
 from pricing.search import index as search_index
 from tests.cast import merchant, wine
@@ -77,9 +77,9 @@ def project() -> None:
 
 
 def refresh_price_drops() -> None:
-    """Runs the scheduled job that finds the biggest price drops."""
+    """Runs the scheduled job that finds the reduced wines."""
     run: Any = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
-    price_drops.refresh(run)
+    reduction_store.refresh(run)
 
 
 def fill_cellar() -> None:

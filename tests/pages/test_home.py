@@ -62,9 +62,11 @@ def test_a_visitor_sees_the_biggest_price_drops_of_the_week(
         fell(number, "100", now)
     project()
     refresh_price_drops()
-    with django_assert_num_queries(3 + 4 + 2):  # drops, wines, offers; the catalogue; pictures, credentials
+    with django_assert_num_queries(
+        4 + 5 + 2
+    ):  # drops, wines, offers, usual prices; the catalogue; pictures, credentials
         seen = drops(stranger)
-    assert "Reduced this week Cru 1 2016 $50.00 $100.00 50% less Merchant X Create alert for Cru 1 2016 Cru 0" in seen
+    assert "Reduced this week Cru 1 2016 $50.00 50% less usually $100.00 Merchant X Create alert for Cru 1" in seen
     assert "Cru 2" not in seen  # it fell by 1%
     assert "Cru 3" not in seen
 
@@ -127,16 +129,17 @@ def test_without_a_wine_at_my_price_the_page_says_so(as_alice: Client) -> None:
 @pytest.mark.slow
 @pytest.mark.django_db
 def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_alice: Client) -> None:
-    for number, now in enumerate(["98", "50", "70", "97"]):
+    for number, now in enumerate(["95", "50", "70", "97"]):
         fell(str(number), "100", now)
     project()
     refresh_price_drops()
     alert("20", wine=wine("0"))
+    alert("20", wine=wine("3"))
     bottle(wine("2"), inside=cellar_of("alice"))
     assert (
-        "Reduced this week Cru 2 2016 My wine $70.00 at Merchant X 30% less $100.00"
-        " Cru 0 2016 My wine $98.00 at Merchant X 2% less $100.00"
-        " Cru 1 2016 $50.00 at Merchant X 50% less $100.00 See all reduced wines My cellar"
+        "Reduced this week Cru 2 2016 My wine $70.00 at Merchant X 30% less usually $100.00"
+        " Cru 0 2016 My wine $95.00 at Merchant X 5% less usually $100.00"
+        " Cru 1 2016 $50.00 at Merchant X 50% less usually $100.00 See all reduced wines My cellar"
     ) in words(as_alice)
     assert words(as_alice).count("30% less") == 1
 
@@ -148,9 +151,10 @@ def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
     as_alice: Client, days_away: int, heading: str, percents: list[str]
 ) -> None:
     fell("0", "100", "90")
-    asked("100", days=20, by=merchant(), of=wine("1"))
+    asked("100", days=40, by=merchant(), of=wine("1"))
     offered("70", days=10, by=merchant(), of=wine("1"))
     project()
+    refresh_price_drops()
     alert("20", wine=wine("0"))
     alert("20", wine=wine("1"))
     session = as_alice.session
@@ -176,23 +180,26 @@ def test_a_wine_is_shown_once_with_the_vintage_that_fell_most(stranger: Client) 
 @pytest.mark.django_db
 def test_the_other_vintages_of_an_alert_for_any_vintage_are_my_wines(as_alice: Client) -> None:
     wine("1", vintage=2011)
-    fell("1", "100", "97")
+    fell("1", "100", "90")
     alert("20", vintage_name="montrose")
     Wine.objects.update(family_id=uuid4())
     project()
-    assert "2011 My wine $97.00" in drops(as_alice)
+    refresh_price_drops()
+    assert "2011 My wine $90.00" in drops(as_alice)
 
 
 @pytest.mark.slow
 @pytest.mark.django_db
-def test_a_site_shows_drops_on_its_first_day(as_alice: Client) -> None:
-    asked("100", days=0.02, by=merchant(), of=wine())
+def test_a_new_site_shows_its_wines_and_claims_no_usual_price(as_alice: Client) -> None:
+    asked("100", days=13, by=merchant(), of=wine())
     offered("60", days=0.01, by=merchant(), of=wine())
     project()
     alert("20")
-    assert "My wine $60.00 at Merchant X 40% less $100.00" in words(as_alice)
     refresh_price_drops()
-    assert "$60.00 $100.00 40% less" in words(Client())
+    for seen in (words(as_alice), words(Client())):
+        assert "$60.00" in seen
+        assert "Reduced" not in seen
+        assert "usually" not in seen
 
 
 @pytest.mark.slow
@@ -279,10 +286,10 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     project()
     refresh_price_drops()
     as_alice.get("/")  # a new visit is written to the session
-    # The session, the person, their address, that it works, what is unread; the drops with wines and offers, and all
-    # pictures; their alerts: how many, those at their price, their twins, the offers; their wines, those for any
-    # vintage, the drops, offers and names; the cellar, bottles without facts, those to drink, rates and their
-    # values, rates and the total, its change; merchants' credentials; their producers: the cellar, its wines, the
-    # alerts, and their news.
-    with django_assert_num_queries(5 + 4 + 4 + 5 + 8 + 1 + 4):
+    # The session, the person, their address, that it works, what is unread; the drops with wines, offers and usual
+    # prices, and all pictures; their alerts: how many, those at their price, their twins, the offers; their wines, those
+    # for any vintage, the drops, offers, usual prices and names; the cellar, bottles without facts, those to drink,
+    # rates and their values, rates and the total, its change; merchants' credentials; their producers: the cellar,
+    # its wines, the alerts, and their news.
+    with django_assert_num_queries(5 + 5 + 4 + 6 + 8 + 1 + 4):
         as_alice.get("/")

@@ -71,6 +71,6 @@ def test_the_weekly_digest(alice: User, as_alice: Client) -> None:
     )
     digest = Digest.objects.create(user=alice, monday=date(2026, 3, 16), facts=to_json(week), created_at=NOW)
     fell, fired, close = (rows[1:] for rows in read(as_alice, f"/notifications/weeks/{digest.pk}").tables)
-    assert fell == [["Bandol Merchant X", "$164.00 18% less than $200.00"]]
+    assert fell == [["Bandol Merchant X", "$164.00 18% less, usually $200.00"]]
     assert fired == [["Talbot Merchant Y", "€54.00 your price €60.00"]]
     assert close == [["Montrose your price £70.00", "£81.00 16% above"]]

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from pricing.models import Wine
 from tests.cast import merchant, wine
-from tests.pages.cellar import asked, left, offered, project
+from tests.pages.cellar import asked, left, offered, project, refresh_price_drops
 from tests.pages.html import Page
 from tests.pages.results import listed_in
 
@@ -25,10 +25,9 @@ def words(client: Client, path: str) -> str:
 
 
 @pytest.mark.usefixtures("cellar")
-def test_each_wine_shows_its_best_price_the_shop_and_the_change_in_a_week(stranger: Client) -> None:
+def test_each_wine_shows_its_best_price_and_the_shop(stranger: Client) -> None:
     seen = words(stranger, "/wines")
-    # A week ago the best was La Cave du Pont's 168.00, not Merchant X's 171.00 nor the late 9.00.
-    assert ("Ch. Montrose 2016 Saint-Estèphe, France $160.00 Merchant X ↓down 5% this week") in seen
+    assert "Ch. Montrose 2016 Saint-Estèphe, France $160.00 Merchant X" in seen
     assert "Bandol Rosé 2022 Domaine Tempier · Provence, France Out of stock" in seen
 
 
@@ -41,27 +40,14 @@ def test_only_unusual_bottle_sizes_are_named(stranger: Client) -> None:
 
 
 @pytest.mark.django_db
-def test_a_wine_first_offered_this_week_has_no_change(stranger: Client) -> None:
-    offered("50.00", days=2, by=merchant(), of=wine())
+def test_only_a_reduced_wine_shows_its_usual_price(stranger: Client) -> None:
+    for number, price in (("1", "80.00"), ("2", "97.00")):
+        asked("100.00", days=40, by=merchant(), of=wine(number))
+        offered(price, days=10, by=merchant(), of=wine(number))
+    refresh_price_drops()
     seen = words(stranger, "/wines")
-    assert "$50.00 Merchant X" in seen
-    assert "this week" not in seen.partition("Filter and sort")[2]
-
-
-@pytest.mark.django_db
-def test_a_price_older_than_a_week_is_unchanged_even_before_its_history_is_written(
-    stranger: Client,
-) -> None:
-    offered("50.00", days=9, by=merchant(), of=wine())
-    wine().history.all().delete()
-    assert "Same price this week" in words(stranger, "/wines")
-
-
-@pytest.mark.django_db
-def test_a_higher_price_is_up(stranger: Client) -> None:
-    asked("100.00", days=20, by=merchant(), of=wine())
-    offered("100.30", days=1, by=merchant(), of=wine())
-    assert "↑up under 1% this week" in words(stranger, "/wines")
+    assert "$80.00 Merchant X 20% less usually $100.00" in seen
+    assert seen.count("usually") == 1
 
 
 @pytest.mark.parametrize(
@@ -258,7 +244,7 @@ def test_more_than_a_thousand_are_not_counted(stranger: Client) -> None:
 
 @pytest.mark.slow
 @pytest.mark.django_db
-def test_the_list_takes_five_queries_however_many_wines_and_offers(
+def test_the_list_takes_six_queries_however_many_wines_and_offers(
     stranger: Client, as_alice: Client, django_assert_num_queries: CountQueries
 ) -> None:
     sellers = [merchant("1", "One"), merchant("2", "Two"), merchant("3", "Three")]
@@ -266,13 +252,13 @@ def test_the_list_takes_five_queries_however_many_wines_and_offers(
         for seller in sellers:
             offered("20.00", days=number, by=seller, of=wine(str(number)))
     project()
-    with django_assert_num_queries(5):  # how many, which, the wines, their offers, their pictures
+    with django_assert_num_queries(6):  # how many, which, the wines, their offers and usual prices, their pictures
         stranger.get("/wines")
-    with django_assert_num_queries(4):  # a search counts and finds the wines at once
+    with django_assert_num_queries(5):  # a search counts and finds the wines at once
         stranger.get(
             "/wines?q=montrose&order=price&stock=on&low=1&high=90&vintage=2016&colour=red&region=france&shop=t"
         )
-    with django_assert_num_queries(5 + 3):  # the session, who it is, what they have not read
+    with django_assert_num_queries(6 + 3):  # the session, who it is, what they have not read
         as_alice.get("/wines")
 
 

@@ -17,10 +17,8 @@ from pricing.feeds.arrivals import API, record_arrival
 from pricing.following.sources.retries import has_failed_too_long
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import AnyOffer, Merchant, PriceSource, ShopRhythm
-from pricing.offers.selectors import load_offers
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
-from pricing.shopper import Shopper
 from tests.cast import alert, merchant, person, wine
 from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
@@ -123,19 +121,12 @@ def test_a_return_after_a_long_lapse_is_no_new_low():
 
 
 @pytest.mark.slow
-def test_losing_and_regaining_a_shop_is_no_change_of_the_week():
-    def best_now_and_before():
-        offers = load_offers([wine().pk], earlier=timezone.now() - WEEK)
-        return offers.best(Shopper(), wine().pk).price, offers.earlier_best(Shopper(), wine().pk)
-
+def test_losing_and_regaining_a_shop_reduces_no_wine(client):
     send("60", by=other(), days_ago=30)
     send("45", days_ago=20)
     lapse()
-    assert best_now_and_before() == (60, 60)
     send("45", days_ago=3)
-    assert best_now_and_before() == (45, 45)
-    lapse()
-    assert best_now_and_before() == (60, 60)
+    assert "Usually $45.00" in client.get(f"/wines/{wine().pk}", follow=True).text
 
 
 def test_a_wine_with_a_lapsed_offer_is_not_called_out_of_stock(client):

@@ -1,19 +1,18 @@
-"""The biggest price drops among all wines and among some, which the home page shows."""
+"""Which wines are reduced, and the job that stores them for lists."""
 
 from collections.abc import Callable
-from datetime import timedelta
+from decimal import Decimal
 from typing import Any
 
 import pytest
 from django.utils import timezone
 
-from pricing.currencies.display_currency import shown_to
-from pricing.history import price_drops
-from pricing.models import Availability, BiggestDrop, Merchant, Offer, Wine
+from pricing.history import price_drops, reduction_store, removing
+from pricing.models import Merchant, Offer, PriceHistory, Reduction, Wine
 from pricing.search.news import list_news
 from pricing.shopper import Shopper
 from tests.cast import merchant, wine
-from tests.pages.cellar import arrived, asked, came_back, days_ago, offered, project, refresh_price_drops
+from tests.pages.cellar import arrived, asked, came_back, days_ago, left, offered, project, refresh_price_drops
 from winecellar.schedule import SCHEDULE
 
 pytestmark = pytest.mark.django_db
@@ -21,17 +20,32 @@ CountQueries = Callable[..., Any]
 
 
 def fell(number: str, before: str, now: str, *, days: float = 2) -> None:
-    asked(before, days=20, by=merchant(), of=wine(number))
+    asked(before, days=40, by=merchant(), of=wine(number))
     offered(now, days=days, by=merchant(), of=wine(number))
 
 
 def found() -> list[tuple[str, str, str, str]]:
+    """Runs the job, and returns the wines that are reduced this week."""
     project()
     refresh_price_drops()
-    return [
-        (drop.wine_id, str(drop.earlier_price_usd), str(drop.price_usd), str(drop.percent))
-        for drop in BiggestDrop.objects.all()
-    ]
+    wine_ids = list_news(limit=10, now=timezone.now()).reduced
+    stored = price_drops.StoredDrops(wine_ids, now=timezone.now())
+    drops = [stored.of(wine_id, Shopper()) for wine_id in wine_ids]
+    return [(drop.wine_id, str(drop.usual), str(drop.now), f"{drop.percent:.1f}") for drop in drops]
+
+
+def find_mine(reader: Shopper, *, limit: int = 1) -> list[tuple[str, Decimal]]:
+    wine_ids = list(Wine.objects.values_list("pk", flat=True))
+    drops = price_drops.biggest_drops(wine_ids, reader, since=days_ago(7), limit=limit, now=timezone.now())
+    return [(drop.wine_id, drop.usual) for drop in drops]
+
+
+def priced(*prices: tuple[str, float]) -> None:
+    """Gives Montrose these prices, each so many days ago."""
+    *earlier, (current, since) = prices
+    for price, days in earlier:
+        asked(price, days=days, by=merchant(), of=wine())
+    offered(current, days=since, by=merchant(), of=wine())
 
 
 def test_the_biggest_drops_come_first(django_assert_num_queries: CountQueries) -> None:
@@ -52,40 +66,41 @@ def test_a_drop_counts_from_five_percent(now: str, counts: bool) -> None:
     assert bool(found()) is counts
 
 
-def test_an_old_drop_does_not_count() -> None:
-    fell("1", "100.00", "50.00", days=9)
+@pytest.mark.parametrize(
+    ("prices", "is_listed"),
+    [
+        pytest.param([("40", 60), ("44", 8), ("40", 1)], False, id="back from a week's rise"),
+        pytest.param([("150", 60), ("200", 10), ("180", 1)], False, id="still above the usual price"),
+        pytest.param([("100", 60), ("120", 2), ("100", 1)], False, id="one list was a fifth higher"),
+        pytest.param([("100", 13), ("50", 1)], False, id="too short a history"),
+        pytest.param([("100", 15), ("50", 1)], True, id="two weeks of history"),
+        pytest.param([("100", 60), ("50", 9)], False, id="fell last week"),
+        pytest.param([("100", 60), ("50", 9), ("60", 1)], False, id="fell last week, and has risen"),
+        pytest.param([("100", 60), ("50", 3), ("60", 1)], True, id="fell this week, and has risen"),
+        pytest.param([("100", 60), ("60", 9), ("59", 1)], True, id="fell further"),
+        pytest.param([("100", 60), ("96", 9), ("95", 1)], True, id="fell in small steps"),
+    ],
+)
+def test_a_wine_is_listed_if_it_has_fallen_below_its_usual_price_this_week(prices, is_listed) -> None:
+    priced(*prices)
+    assert bool(found()) is is_listed
+
+
+def test_the_return_of_the_cheapest_shop_reduces_no_wine() -> None:
+    offered("52", days=60, by=merchant("083", "Dear"), of=wine())
+    priced(("40", 60))
+    came_back(left("082", days=8), days=1)
     assert found() == []
 
 
-def test_a_new_wine_has_not_fallen() -> None:
-    offered("50.00", days=2, by=merchant(), of=wine("1"))
-    assert found() == []
-
-
-def test_a_wine_that_is_younger_than_a_week_is_compared_with_its_first_price() -> None:
-    asked("400.00", days=0.4, by=merchant(), of=wine("1"), late=True)
-    asked("100.00", days=0.3, by=merchant(), of=wine("1"))
-    asked("120.00", days=0.2, by=merchant(), of=wine("1"))
-    offered("60.00", days=0.1, by=merchant(), of=wine("1"))
-    assert found() == [("wn_1", "100.00", "60.00", "40.0")]
-
-
-def test_a_cheaper_shop_is_no_drop_of_a_young_wine_until_it_lowers_its_own_price() -> None:
-    for number in ("1", "2"):
-        asked("100.00", days=3, by=merchant(), of=wine(number))
-        offered("90.00", days=2, by=merchant(), of=wine(number))
-    offered("50.00", days=1, by=merchant("083", "Cheap"), of=wine("1"))
-    asked("50.00", days=1, by=merchant("083"), of=wine("2"))
-    offered("40.00", days=0.5, by=merchant("083"), of=wine("2"))
-    assert found() == [("wn_2", "50.00", "40.00", "20.0")]
-
-
-def test_an_offer_that_ended_long_ago_is_not_the_first_price() -> None:
-    offered("30.00", days=300, by=merchant("083", "Cheap"), of=wine("1"))
-    Offer.objects.update(withdrawn_at=days_ago(200))
-    asked("100.00", days=2, by=merchant(), of=wine("1"))
-    offered("60.00", days=1, by=merchant(), of=wine("1"))
-    assert found() == [("wn_1", "100.00", "60.00", "40.0")]
+def test_a_wine_that_returns_at_a_lower_price_has_fallen_when_it_returns() -> None:
+    priced(("100", 60))
+    offer = left("082", days=10)
+    offer.price_usd = 80
+    offer.save()
+    asked("80", days=1, by=merchant(), of=wine())
+    came_back(offer, days=1)
+    assert found() == [("wn_4417", "100.00", "80.00", "20.0")]
 
 
 def test_only_the_best_price_counts() -> None:
@@ -103,17 +118,17 @@ def test_wines_that_cannot_be_bought_are_left_out() -> None:
     assert found() == []
 
 
-def test_each_run_replaces_the_list() -> None:
+def test_a_run_checks_the_wines_that_have_changed() -> None:
     fell("1", "100.00", "50.00")
     assert [row[0] for row in found()] == ["wn_1"]
     asked("99.00", days=0.01, by=merchant(), of=wine("1"))
-    Offer.objects.update(price_usd="99.00")
+    Offer.objects.update(price_usd="99.00", updated_at=timezone.now())
     fell("2", "100.00", "70.00")
     assert [row[0] for row in found()] == ["wn_2"]
 
 
 def test_the_list_has_the_drops_of_all_chunks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(price_drops, "WINES_AT_ONCE", 2)
+    monkeypatch.setattr(reduction_store, "HISTORIES_AT_ONCE", 2)
     for number in range(5):
         fell(str(number), "100.00", str(50 + number))
     assert [row[0] for row in found()] == [f"wn_{number}" for number in range(5)]
@@ -127,67 +142,75 @@ def test_a_cheaper_shop_is_a_drop_if_the_wine_arrives_there_and_none_in_its_firs
         offered("50.00", days=1, by=merchant("083", "Cheap"), of=wine(number))
     arrived("50.00", days=1, by=merchant("084", "Known"), of=wine("2"))
     assert found() == [("wn_2", "100.00", "50.00", "50.0")]
-    mine = price_drops.biggest_drops(["wn_1", "wn_2", "wn_3"], earlier=days_ago(7), limit=3)
-    assert [drop.wine_id for drop in mine] == ["wn_2"]
+    assert find_mine(Shopper(), limit=3) == [("wn_2", 100)]
 
 
-@pytest.mark.parametrize(("returns_at", "lowered_to"), [("50.00", None), ("40.00", None), ("50.00", "40.00")])
-def test_a_shop_that_returns_has_a_drop_only_if_it_lowers_a_price_afterwards(returns_at, lowered_to) -> None:
-    offered("100.00", days=40, by=merchant(), of=wine())
-    offer = offered("50.00", days=40, by=merchant("083", "Cheap"), of=wine())
-    offer.lapsed_at, offer.price_usd = days_ago(30), returns_at
-    offer.save()
-    Availability.objects.create(wine=wine(), merchant_id="mch_083", observed_at=offer.lapsed_at, event_id="evt_1")
-    came_back(offer, days=3)
-    if lowered_to:
-        Offer.objects.filter(merchant="mch_083").update(price_usd=lowered_to, occurred_at=days_ago(1))
-    assert found() == ([("wn_4417", "50.00", "40.00", "20.0")] if lowered_to else [])
+def test_a_run_checks_a_limited_number_of_wines_and_the_next_one_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(reduction_store, "WINES_IN_A_RUN", 2)
+    for number in range(3):
+        fell(str(number), "100", "50")
+    assert [len(found()), len(found())] == [2, 3]
+
+
+def test_an_unchanged_wine_is_checked_once_a_day() -> None:
+    fell("1", "100", "50")
+    Offer.objects.update(updated_at=days_ago(2))
+    assert found()
+    PriceHistory.objects.update(price_usd=50)
+    assert found()
+    Reduction.objects.update(checked_at=days_ago(1.1))
+    assert found() == []
+
+
+def test_a_removed_price_is_no_longer_the_usual_one() -> None:
+    fell("1", "1000", "100")
+    assert found()
+    wrong = PriceHistory.objects.get(price_usd=1000)
+    removing.remove_prices(wine_id="wn_1", event_ids=[wrong.event_id], now=timezone.now())
+    assert find_mine(Shopper()) == []
+
+
+def test_a_shop_that_was_found_since_the_last_run_makes_no_bigger_drop() -> None:
+    fell("1", "100", "90")
+    assert found()
+    offered("50", days=0, by=merchant("083", "Cheap"), of=wine("1"))
+    assert find_mine(Shopper()) == []
 
 
 def test_the_job_runs_every_quarter_of_an_hour() -> None:
-    (job,) = [job for job in SCHEDULE if job.handler is price_drops.refresh]
+    (job,) = [job for job in SCHEDULE if job.handler is reduction_store.refresh]
     assert job.cron == "*/15 * * * *"
 
 
-def test_the_biggest_drops_among_some_wines_come_first_in_two_queries(django_assert_num_queries: CountQueries) -> None:
-    for number, (before, now) in enumerate([("100", "90"), ("50", "40"), ("10", "12"), ("30", "29.99"), ("9", "1")]):
-        fell(str(number), before, now)
-    project()
-    with django_assert_num_queries(2):
-        drops = price_drops.biggest_drops(
-            ["wn_0", "wn_1", "wn_2", "wn_3"], earlier=timezone.now() - timedelta(days=7), limit=2
-        )
-    assert [(drop.wine_id, drop.percent) for drop in drops] == [("wn_1", 20), ("wn_0", 10)]
-
-
-def find_biggest(reader: Shopper) -> str:
-    with shown_to(lambda: reader):
-        (drop,) = price_drops.biggest_drops(Wine.objects.values_list("pk", flat=True), earlier=days_ago(7), limit=1)
-    return drop.wine_id
-
-
-def test_a_sale_on_all_my_wines_needs_no_further_batch(django_assert_num_queries: CountQueries) -> None:
+def test_only_the_most_promising_of_my_wines_are_priced(django_assert_num_queries: CountQueries) -> None:
     for number in range(6):
-        fell(str(number), "100", "80")
-    with django_assert_num_queries(1 + 2):
-        assert find_biggest(Shopper()) == "wn_0"
+        fell(str(number), "100", str(90 - number))
+    refresh_price_drops()
+    with django_assert_num_queries(1 + 3):
+        assert find_mine(Shopper()) == [("wn_5", 100)]
+
+
+def abroad() -> Merchant:
+    shop = merchant("083", "Abroad")
+    Merchant.objects.filter(pk=shop.pk).update(delivers_to=["US"])
+    return shop
 
 
 @pytest.mark.slow
 def test_a_sale_that_is_not_delivered_to_me_hides_no_drop_of_mine() -> None:
-    abroad = merchant("083", "Abroad")
-    Merchant.objects.filter(pk=abroad.pk).update(delivers_to=["US"])
     for number in map(str, range(6)):
         fell(number, "100", "98")
-        asked("100", days=20, by=abroad, of=wine(number))
-        offered("50", days=2, by=abroad, of=wine(number))
-    fell("6", "100", "97")
-    assert find_biggest(Shopper(country="US")) == "wn_0"
-    assert find_biggest(Shopper(country="DE")) == "wn_6"
+        asked("100", days=20, by=abroad(), of=wine(number))
+        offered("50", days=2, by=abroad(), of=wine(number))
+    fell("6", "100", "90")
+    refresh_price_drops()
+    assert find_mine(Shopper(country="US")) == [("wn_0", 100)]
+    assert find_mine(Shopper(country="DE")) == [("wn_6", 100)]
 
 
-def test_a_cheap_arrival_beats_a_sale() -> None:
-    for number in range(6):
-        fell(str(number), "100", "80")
-    arrived("50", days=1, by=merchant("083", "Cheap"), of=wine("5"))
-    assert find_biggest(Shopper()) == "wn_5"
+def test_the_usual_price_is_that_of_the_shops_that_deliver_to_me() -> None:
+    fell("1", "100", "80")
+    offered("60", days=40, by=abroad(), of=wine("1"))
+    assert found() == []
+    assert find_mine(Shopper(country="US")) == []
+    assert find_mine(Shopper(country="DE")) == [("wn_1", 100)]

@@ -24,7 +24,6 @@ register = template.Library()
 
 DAY = timedelta(days=1)
 USUAL_PRICE_LENGTH = 10
-CHANGE = '<span class="change {}"><span aria-hidden="true">{}</span><span class="unseen">{}</span> {} {}</span>'
 
 
 @register.filter
@@ -159,17 +158,6 @@ def bottle_count(count: int) -> str:
 def times(count: int) -> str:
     """Returns “never”, “once”, “twice” or “3 times”."""
     return {0: "never", 1: "once", 2: "twice"}.get(count, f"{count} times")
-
-
-@register.simple_tag
-def price_change(now: Decimal | None, before: Decimal | None, since: str) -> str:
-    """Describes the change of a price, with an arrow in addition to the colour. Empty if one of them is unknown."""
-    if now is None or not before:
-        return ""
-    if now == before:
-        return format_html('<span class="change">Same price {}</span>', since)
-    direction, arrow = ("down", "↓") if now < before else ("up", "↑")
-    return format_html(CHANGE, direction, arrow, direction, percent((now - before) / before * 100), since)
 
 
 @register.inclusion_tag("_pages.html", takes_context=True)

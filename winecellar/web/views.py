@@ -25,7 +25,7 @@ from alerts.views.selectors import AlertCard, list_met_alerts
 from pricing.currencies.display_currency import current_reader
 from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials
-from pricing.history.price_drops import MIN_PERCENT, DropFinder, WinePriceDrop, biggest_drops
+from pricing.history.price_drops import StoredDrops, WinePriceDrop, biggest_drops
 from pricing.models import IN_CATALOGUE, AnyOffer, Wine
 from pricing.pictures.selectors import find_pictures
 from pricing.search.my_producers import MyProducers, load_producers
@@ -148,11 +148,11 @@ def _list_my_wine_ids(user_id: int) -> list[str]:
 def list_drops(
     my_wine_ids: Sequence[str], of_my_producers: Sequence[str], of_all: Sequence[str], *, since: datetime, now: datetime
 ) -> list[HomeDrop]:
-    """Returns the biggest drops of the reader's wines `since` then, followed by the week's: up to 7 queries.
+    """Returns the biggest drops of the reader's wines `since` then, followed by the week's: usually up to 7 queries.
 
     Of the others, each family has one at most: a shop's sale on one wine would fill the list.
     """
-    my_drops = biggest_drops(my_wine_ids, earlier=since, limit=DROPS_SHOWN) if my_wine_ids else []
+    my_drops = biggest_drops(my_wine_ids, current_reader(), since=since, limit=DROPS_SHOWN, now=now)
     wines = Wine.objects.in_bulk([drop.wine_id for drop in my_drops])
     drops = [HomeDrop(wines[drop.wine_id], drop, is_mine=True) for drop in my_drops if drop.wine_id in wines]
     shown = {_family_of(row.wine) for row in drops}
@@ -175,13 +175,13 @@ def _list_weeks_drops(
     The stored list only names candidates. Order and threshold follow the prices that this reader sees now.
     """
     wines = Wine.objects.filter(IN_CATALOGUE).in_bulk({*of_my_producers, *of_all})
-    drops = DropFinder(wines.keys(), earlier=now - WEEK).find(wines, current_reader(), percent=MIN_PERCENT)
+    drops = StoredDrops(wines.keys(), now=now).find(wines, current_reader(), since=now - WEEK)
     drops.sort(key=lambda drop: drop.wine_id not in of_my_producers)
     return [(wines[drop.wine_id], drop) for drop in drops]
 
 
 def _list_new_wines(wine_ids: Sequence[str], *, now: datetime) -> list[ListedWine]:
-    """Returns the first of these wines that the reader can buy, one of each family: 2 queries."""
+    """Returns the first of these wines that the reader can buy, one of each family: 3 queries."""
     first: dict[UUID | str, ListedWine] = {}
     for row in list_wines(wine_ids, now=now):
         if row.best:
@@ -190,7 +190,7 @@ def _list_new_wines(wine_ids: Sequence[str], *, now: datetime) -> list[ListedWin
 
 
 def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedWine]:
-    """Returns the wines with which the catalogue begins, without the families of `besides`: 5 queries."""
+    """Returns the wines with which the catalogue begins, without the families of `besides`: 6 queries."""
     wine_ids = find(Query(one_per_family=True)).wine_ids[: WINES_SHOWN + len(besides)]
     shown = {_family_of(wine) for wine in besides}
     rows = list_families(wine_ids, is_narrow=False, now=now)

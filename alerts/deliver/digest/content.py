@@ -16,7 +16,7 @@ from pricing.money.conversion import CurrencyAmount, dump_amount, load_amount, o
 
 @dataclass(frozen=True, slots=True)
 class DigestDrop:
-    """A wine whose best price fell."""
+    """A wine of an alert that is reduced from `before`."""
 
     wine_id: str
     name: str
@@ -113,6 +113,7 @@ class Week:
 
     `notifications` are the ids of those that it covers. None if a stored week does not say.
     `drink` and `overdue` have the lines of a DrinkReminder, for those who want to be reminded.
+    `by_usual_prices`: wines are reduced from their usual prices. Older weeks have the prices of a week before.
     """
 
     drops: list[DigestDrop] = field(default_factory=list)
@@ -127,6 +128,11 @@ class Week:
     has_more_wines: bool = False
     new: list[NewsLine] = field(default_factory=list)
     reduced: list[NewsLine] = field(default_factory=list)
+    by_usual_prices: bool = True
+
+    @property
+    def before_label(self) -> str:
+        return "usually" if self.by_usual_prices else "was"
 
     @property
     def of_my_producers(self) -> list[NewsLine]:
@@ -217,4 +223,5 @@ def from_json(stored: dict[str, Any]) -> Week:
         has_more_wines=stored.get("has_more_wines", False),
         new=[NewsLine(**load(entry)) for entry in stored.get("new", [])],
         reduced=[NewsLine(**load(entry)) for entry in stored.get("reduced", [])],
+        by_usual_prices=stored.get("by_usual_prices", False),
     )

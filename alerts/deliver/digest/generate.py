@@ -23,7 +23,7 @@ from django.utils import timezone
 from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import WeeksNews, find_own_news
-from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_close, find_drop, load_fired_alerts
+from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_alerts_drops, find_close, load_fired_alerts
 from alerts.eligibility import gets_alert_emails, gets_digests
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
@@ -128,11 +128,13 @@ def _create_digests(
     for alert in _select_alerts().filter(user__in=user_ids).select_related("wine").order_by("user_id", "pk"):
         alerts[alert.user_id].append(alert)
     every_alert = [alert for of_user in alerts.values() for alert in of_user]
-    offers = AlertOffers(every_alert, earlier=slot - WEEK)
+    offers = AlertOffers(every_alert)
+    first_of_wine = {(alert.user_id, alert.wine_id): alert for alert in reversed(every_alert)}
+    drops = find_alerts_drops(first_of_wine.values(), offers, since=slot - WEEK, now=slot)
     notifications = _select_notifications(slot).filter(alert__user__in=user_ids)
     fired, values = load_fired_alerts(notifications, now=now), cellar_values(user_ids, on=monday)
     weeks = {
-        pk: _make_content(alerts[pk], offers, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk))
+        pk: _make_content(alerts[pk], offers, drops, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk))
         for pk in user_ids
     }
     weeks = {pk: news.add_to(week, pk) for pk, week in weeks.items()}
@@ -195,12 +197,12 @@ def _publish_commands(digests: Sequence[Digest]) -> None:
 def _make_content(
     alerts: list[Alert],
     offers: AlertOffers,
+    drops_by_alert: Mapping[int, content.DigestDrop],
     fired: FiredAlerts,
     value: CellarValue | None,
     drink: content.DrinkReminder | None,
 ) -> content.Week:
-    first_of_wine = {alert.wine_id: alert for alert in reversed(alerts)}.values()
-    drops = [find_drop(alert, offers, before=offers.earlier_best(alert)) for alert in first_of_wine]
+    drops = [drops_by_alert.get(alert.pk) for alert in reversed(alerts)]
     close = [find_close(alert, offers) for alert in alerts]
     week = content.select_content(
         drops={drop.wine_id: drop for drop in drops if drop}.values(),

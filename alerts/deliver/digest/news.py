@@ -15,7 +15,7 @@ from alerts.deliver.digest.content import NewsLine, Week
 from alerts.labels import describe_shop, name_with_size
 from pricing.constants import PRICE_CURRENCY
 from pricing.countries import country_of_zone, currency_of_country, delivery_country
-from pricing.history.price_drops import MIN_PERCENT, DropFinder, has_dropped
+from pricing.history.price_drops import StoredDrops, find_drops, is_reduced
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.money.conversion import original_of
 from pricing.offers.selectors import CurrentOffer, load_offers
@@ -50,7 +50,8 @@ class WeeksNews:
         self._general = list_news(limit=CANDIDATES, now=slot)
         wine_ids = {wine_id for news in (self._general, *own.values()) for wine_id in (*news.new, *news.reduced)}
         self._wines = _load_wines(wine_ids)
-        self._drops = DropFinder(self._wines.keys(), earlier=slot - WEEK)
+        self._drops = StoredDrops(self._wines.keys(), now=slot)
+        self._since = slot - WEEK
         self._shoppers = _load_shoppers(own.keys()) if wine_ids else {}
         self._general_lines: dict[Shopper, tuple[list[NewsLine], list[NewsLine]]] = {}
 
@@ -70,10 +71,10 @@ class WeeksNews:
 
     def _make_lines(self, news: News, shopper: Shopper, *, is_mine: bool) -> tuple[list[NewsLine], list[NewsLine]]:
         offers = filter(None, (self._drops.offers.best(shopper, wine_id) for wine_id in news.new))
-        drops = self._drops.find(news.reduced, shopper, percent=MIN_PERCENT)
+        drops = self._drops.find(news.reduced, shopper, since=self._since)
         return (
             [_make_line(self._wines[offer.wine_id], offer, shopper, None, is_mine) for offer in offers],
-            [_make_line(self._wines[drop.wine_id], drop.offer, shopper, drop.before, is_mine) for drop in drops],
+            [_make_line(self._wines[drop.wine_id], drop.offer, shopper, drop.usual, is_mine) for drop in drops],
         )
 
     def _first_of_families(self, lines: Iterable[NewsLine]) -> list[NewsLine]:
@@ -97,12 +98,19 @@ class CurrentNews:
         reduced = sorted(self._refresh(week.reduced, shopper), key=lambda line: (not line.is_mine, -line.percent))
         return replace(week, new=list(self._refresh(week.new, shopper)), reduced=reduced)
 
+    def find_usual_prices(self, lines: Iterable[NewsLine], user_id: int, *, now: datetime) -> list[NewsLine]:
+        """Returns the lines of an older week whose wines are reduced, with their usual prices: 1 query."""
+        shopper = self._shoppers.get(user_id, Shopper())
+        by_wine = {line.wine_id: line for line in lines}
+        drops = find_drops(dict.fromkeys(by_wine, (shopper,)), self._offers, now=now)
+        return [replace(by_wine[drop.wine_id], currency=shopper.currency, before=drop.usual) for _, drop in drops]
+
     def _refresh(self, lines: Iterable[NewsLine], shopper: Shopper) -> Iterator[NewsLine]:
         convert = self._offers.converter.convert
         for line in lines:
             best = self._offers.best(shopper, line.wine_id)
             before = line.before and convert(original_of(line.before, line.currency), shopper.currency)
-            if best and (before is None or has_dropped(before, best.price, percent=MIN_PERCENT)):
+            if best and (before is None or is_reduced(best.price, usual=before)):
                 yield _make_line(self._wines[line.wine_id], best, shopper, before, line.is_mine)
 
 

@@ -7,7 +7,7 @@ before an alert email (deliver/price_check.py).
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
@@ -22,8 +22,11 @@ from alerts.deliver.price_check import check_prices, find_met
 from alerts.deliver.same_offers import ReportedOffer, offer_of
 from alerts.labels import chosen_price, describe_shop, name_with_size
 from alerts.models import Alert, Digest, Notification
-from pricing.history.price_drops import has_dropped
+from pricing.history.price_drops import find_drops, is_reduced
 from pricing.money.conversion import original_of
+from pricing.offers.selectors import CurrentOffer
+from pricing.shopper import Shopper
+from pricing.times import ALWAYS
 
 COLLECTED = Notification.State.COLLECTED
 
@@ -89,7 +92,8 @@ def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAler
 def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]:
     """Returns the digests that still have news, with current prices. Deletes the others.
 
-    Makes the same number of queries however many there are. The value of a cellar is that of its last night.
+    Makes the same number of queries however many there are, unless they lack usual prices. The value of a cellar is
+    that of its last night.
     """
     weeks = {digest.pk: content.from_json(digest.facts) for digest in digests}
     ids = [pk for week in weeks.values() for pk in week.notifications or ()]
@@ -102,8 +106,15 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     news = CurrentNews(weeks.values(), {digest.user_id for digest in digests})
     current = []
     for digest in sorted(digests, key=lambda each: (each.days, each.monday), reverse=True):
-        week = news.refresh(weeks[digest.pk], digest.user_id)
-        drops = [drop for old in week.drops if (drop := _refresh_drop(old, digest.user_id, alerts, offers))]
+        week = weeks[digest.pk]
+        if week.by_usual_prices:
+            drops = [drop for old in week.drops if (drop := _refresh_drop(old, alerts, offers))]
+        else:
+            own = [alert for old in week.drops if (alert := _find_alert(old, digest.user_id, alerts))]
+            drops = list(find_alerts_drops(own, offers, since=ALWAYS, now=now).values())
+            reduced = news.find_usual_prices(week.reduced, digest.user_id, now=now)
+            week = replace(week, reduced=reduced, drop_count=len(week.drops), by_usual_prices=True)
+        week = news.refresh(week, digest.user_id)
         nearest = [find_close(alerts[line.alert_id], offers) for line in week.close if line.alert_id in alerts]
         week = replace(
             week,
@@ -125,31 +136,50 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     return current
 
 
+def _find_alert(drop: content.DigestDrop, user_id: int, alerts: Mapping[int, Alert]) -> Alert | None:
+    if drop.alert_id is not None:
+        return alerts.get(drop.alert_id)
+    # The stored drop names only its wine.
+    return next((each for each in alerts.values() if (each.user_id, each.wine_id) == (user_id, drop.wine_id)), None)
+
+
 def _refresh_drop(
-    drop: content.DigestDrop, user_id: int, alerts: Mapping[int, Alert], offers: AlertOffers
+    drop: content.DigestDrop, alerts: Mapping[int, Alert], offers: AlertOffers
 ) -> content.DigestDrop | None:
-    """Updates a price drop with the current best price. Returns None if that is no longer lower."""
-    if drop.alert_id is None:  # the stored drop names only its wine
-        alert = next(
-            (each for each in alerts.values() if (each.user_id, each.wine_id) == (user_id, drop.wine_id)), None
-        )
-    else:
-        alert = alerts.get(drop.alert_id)
-    if alert is None:
+    """Updates a drop with the current best price. Returns None if the wine is no longer reduced."""
+    alert = alerts.get(drop.alert_id) if drop.alert_id else None
+    if alert is None or (best := offers.offers.best(offers.shopper(alert), drop.wine_id)) is None:
         return None
-    before = offers.offers.converter.convert(original_of(drop.before, drop.currency), alert.currency)
-    return find_drop(alert, offers, before=before)
+    usual = offers.offers.converter.convert(original_of(drop.before, drop.currency), alert.currency)
+    return _make_drop(alert, offers, best, usual) if is_reduced(best.price, usual=usual) else None
 
 
-def find_drop(alert: Alert, offers: AlertOffers, *, before: Decimal | None) -> content.DigestDrop | None:
-    """Returns the drop of an alert's best price from `before`, or None if it has not dropped."""
-    best = offers.best(alert)
-    if best is None or before is None or not has_dropped(before, best.price):
-        return None
+def find_alerts_drops(
+    alerts: Collection[Alert], offers: AlertOffers, *, since: datetime, now: datetime
+) -> dict[int, content.DigestDrop]:
+    """Returns a drop, by alert, for each alert whose cheapest wine is reduced and has fallen since then.
+
+    Reads the wines' histories, because an alert can count other offers than any stored usual price does.
+    """
+    best_offers = {alert: best for alert in alerts if (best := offers.best(alert))}
+    shoppers: dict[str, set[Shopper]] = defaultdict(set)
+    for alert, best in best_offers.items():
+        if best.current.at > since:  # otherwise the wine has cost no more all that time
+            shoppers[best.wine_id].add(offers.shopper(alert))
+    found = {(shopper, drop.wine_id): drop for shopper, drop in find_drops(shoppers, offers.offers, now=now)}
+    drops = {}
+    for alert, best in best_offers.items():
+        drop = found.get((offers.shopper(alert), best.wine_id))
+        if drop and drop.fell_at > since:
+            drops[alert.pk] = _make_drop(alert, offers, best, drop.usual)
+    return drops
+
+
+def _make_drop(alert: Alert, offers: AlertOffers, best: CurrentOffer, usual: Decimal) -> content.DigestDrop:
     name = name_with_size(offers.wine_of(alert, best))
     merchant = describe_shop(best.merchant_name, best.last_seen_label)
     return content.DigestDrop(
-        best.wine_id, name, before, best.price, merchant, alert.currency, best.terms_label, alert.pk
+        best.wine_id, name, usual, best.price, merchant, alert.currency, best.terms_label, alert.pk
     )
 
 

@@ -21,12 +21,12 @@ def daily_subject(week: Week) -> str:
 
 
 def weekly_subject(week: Week) -> str:
-    """Returns a subject such as “Your week: Ch. Montrose 2016 fell 18%, 2 alerts”."""
+    """Returns a subject such as “Your week: Ch. Montrose 2016 is reduced by 18%, 2 alerts”."""
     news = []
     if week.drops:
         wine, more = _shorten(week.drops[0].name), week.drop_count - 1
         percent = week.drops[0].percent.quantize(Decimal(1), ROUND_HALF_UP)  # as the email rounds it
-        news.append(f"{wine} fell {percent}% and {more} more fell" if more else f"{wine} fell {percent}%")
+        news.append(f"{wine} and {more} more are reduced" if more else f"{wine} is reduced by {percent}%")
     if week.fired_count:
         news.append("1 alert" if week.fired_count == 1 else f"{week.fired_count} alerts")
     if news:

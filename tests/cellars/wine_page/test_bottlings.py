@@ -12,7 +12,7 @@ def listed(vintage, size_ml=750, *, pk="", is_for_sale=True, **fields):
     wine = Wine(
         pk=pk or f"wn_{vintage}_{size_ml}", vintage=vintage, size_ml=size_ml, **{"vintage_unknown": False, **fields}
     )
-    return ListedWine(wine, best="an offer" if is_for_sale else None, week_ago=None)
+    return ListedWine(wine, best="an offer" if is_for_sale else None)
 
 
 def held(vintage, size_ml=750, *, non_vintage=False, **fields):

@@ -17,14 +17,16 @@ from alerts.views.similar_wines import list_similar_wines
 from pricing.history.chart import daily_steps, find_range, first_price_at, is_worth_a_chart, list_ranges, lowest_step
 from pricing.history.chart_drawing import draw
 from pricing.history.daily_store import all_days
+from pricing.history.past_prices import USUAL_PERIOD, PastPrices
+from pricing.history.price_drops import drop_of
+from pricing.history.recent_prices import load_histories
 from pricing.history.target_prices import compare_target, suggest_targets
 from pricing.listings.shop_titles import load_titles
 from pricing.models import Listing, Wine
 from pricing.offers.labels import describe_terms
-from pricing.offers.price_steps import PriceStep, price_at
+from pricing.offers.price_steps import PriceStep
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import WinePrices
-from pricing.times import WEEK
 from winecellar.cellars.wine_page.subject import WineSubject
 
 TABLE_LENGTH = 100  # rows of the table below the chart
@@ -38,6 +40,8 @@ def describe_shop_prices(
     if prices is None:
         return {"prices": None, "pictures": {}}
     steps, currency = prices.steps(), prices.shopper.currency
+    history = load_histories([wine.pk], since=prices.until - USUAL_PERIOD)[wine.pk]
+    past = PastPrices(history, prices.price_of, now=prices.until)
     on_chart = next((card for card in my_alerts if _is_on_chart(card.alert, currency)), None)
     return {
         "similar_wines": list_similar_wines(wine, ticked=form.ticked_ids if isinstance(form, AlertForm) else []),
@@ -45,7 +49,8 @@ def describe_shop_prices(
         "pictures": find_pictures([wine.pk]),
         "prices": prices,
         "currency": currency,
-        "week_ago": price_at(steps, prices.until - WEEK),
+        "usual_price": past.usual,
+        "drop": drop_of(prices.best, past),
         "suggestions": [compare_target(steps, target) for target in suggest_targets(steps)],
         "checks": labels.CHECKS[promises.interval_of_wine(wine.pk)],
         **_describe_history(wine, prices, steps, range_key, on_chart.alert.target if on_chart else None),

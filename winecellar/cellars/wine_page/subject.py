@@ -148,4 +148,4 @@ def _add_linked_wines(family: Sequence[Wine], bottles: Sequence[Bottle]) -> list
 def _price(wine: Wine, offers: WineOffers, shopper: Shopper) -> ListedWine:
     in_stock = offers.in_stock(shopper, wine.pk)
     best = next(filter(shopper.counts, in_stock), None)
-    return ListedWine(wine, best, week_ago=None, offers=in_stock, lapsed=offers.last_lapsed(wine.pk))
+    return ListedWine(wine, best, offers=in_stock, lapsed=offers.last_lapsed(wine.pk))

@@ -23,7 +23,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.countries import ANYWHERE
 from pricing.currencies.exchange_rates import latest_rates
 from pricing.feeds.credentials import create_key, is_active, revoke
-from pricing.history import daily_store, price_drops
+from pricing.history import daily_store, reduction_store
 from pricing.listings.wines import describe
 from pricing.models import AnyOffer, ExchangeRate, FeedKey, Merchant, PriceHistory, Wine
 from pricing.money.conversion import stated_price
@@ -136,7 +136,7 @@ def _add_offers(now: datetime) -> tuple[int, int]:
     changed = sorted({wine_id for wine_id, *_ in missing})
     daily_store.rebuild(changed)
     search_index.rebuild(changed)
-    price_drops.find_biggest_drops(now=now)
+    reduction_store.check_wines(changed, now=now)
     return len(last_prices), len(history)
 
 
