@@ -1,17 +1,24 @@
 """A wine's page: the best price, the form for an alert, the offers, and the chart with its table."""
 
+import csv
+import io
 from collections.abc import Callable
+from datetime import timedelta
 from decimal import Decimal
 from itertools import takewhile
 from typing import Any
 
 import pytest
 from django.test import Client
+from django.utils import timezone
 
 from pricing.models import Merchant, Offer
-from tests.cast import alert, merchant, wine
-from tests.pages.cellar import asked, left, offered
+from tests.cast import alert, described, merchant, wine
+from tests.cellars.cast import bottle
+from tests.cellars.cast import cellar as cellar_of
+from tests.pages.cellar import asked, left, offered, project
 from tests.pages.html import Page, unindent
+from tests.pricing.observed import load_rates
 
 MONTROSE = "/wines/wn_4417"
 CountQueries = Callable[..., Any]
@@ -231,6 +238,217 @@ def test_the_page_names_the_usual_price_after_two_weeks(stranger: Client, days_k
     assert seen.partition("checked just now")[2].partition("Alert")[0].strip() == said
 
 
+@pytest.mark.slow
+@pytest.mark.django_db
+def test_a_price_in_another_currency_is_shown_beside_that_in_the_readers(stranger: Client) -> None:
+    offer = offered("110.00", days=1, by=merchant(), of=wine())
+    type(offer).objects.update(native_price="1100.00", native_currency="EUR")
+    load_rates(timezone.now().date().isoformat(), USD="1.20")
+    assert "$1,320.00 €1,100.00 at Merchant X" in words(stranger)
+    assert page(stranger).table("Order")[0][1].split() == ["≈", "$1,320.00", "€1,100.00"]
+
+
+@pytest.mark.django_db
+def test_a_wine_that_is_no_longer_listed_has_no_form_for_alerts(stranger: Client) -> None:
+    wine("9", retired_at=timezone.now())
+    seen = page(stranger, "/wines/wn_9")
+    assert "no longer listed" in seen.words
+    assert [form["method"] for form in seen.all("form")] == ["get"]
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(
+    ("path", "status"),
+    [
+        ("/wines/%00", 400),
+        ("/wines/wn_%00", 400),
+        ("/wines/%ff", 404),
+        ("/wines/wn_none", 404),
+        ("/wines/" + "x" * 3_000, 404),
+        ("/wines/wn_4417/", 404),
+        ("/wines/../alerts", 404),
+        ("/w/%2500/", 404),
+    ],
+)
+def test_an_address_that_names_no_wine_is_refused(stranger: Client, path: str, status: int) -> None:
+    assert stranger.get(path).status_code == status
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_the_page_takes_a_fixed_number_of_queries(
+    stranger: Client, as_alice: Client, django_assert_num_queries: CountQueries
+) -> None:
+    for number in range(40):
+        asked("99.00", days=number + 0.5, by=merchant("083"), of=wine())
+        alert(str(20 + number))
+    described(wine(), *(wine(str(year), vintage=year) for year in range(2000, 2010)))
+    # The wine, other vintages, all their offers, its titles and history, near names, the picture, its
+    # days, its usual price, how often it is checked; 6 to search for similar wines.
+    with django_assert_num_queries(16):
+        stranger.get(f"{MONTROSE}?target=100&merchant=mch_083")
+    with django_assert_num_queries(16):
+        stranger.get(f"{MONTROSE}?range=all")
+    # The session, the person, their address, what is unread; their alerts and cellar; pasted pages.
+    with django_assert_num_queries(16 + 4 + 2 + 1):
+        as_alice.get(MONTROSE)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client) -> None:
+    for number, fields in {
+        "2018": {"vintage": 2018},
+        "2009": {"vintage": 2009},
+        "nv": {"vintage": None},
+        "magnum": {"vintage": 2010, "size_ml": 1_500},
+        "other": {"vintage": 2011, "name": "Domaine Montrose", "producer": "", "region": "Languedoc"},
+        "second": {"vintage": 2012, "name": "La Dame de Montrose"},
+        "gone": {"vintage": 2013, "retired_at": timezone.now()},
+    }.items():
+        described(wine(), wine(number, **fields))
+    offered("120.00", days=1, by=merchant(), of=wine("2009"))
+    offered("300.00", days=1, by=merchant(), of=wine("magnum"))
+    vintages = "2018 Out of stock 2016 $160.00 2010 · 1.5 l $300.00 2009 $120.00 NV Out of stock"
+    assert f"Vintages and sizes {vintages} Price history" in words(stranger)
+    links = [link["href"] for link in page(stranger).all("a")]
+    assert "/wines/wn_2009" in links
+    assert "2016 · 75 cl $160.00 2010 · 1.5 l $300.00" in words(stranger, "/wines/wn_magnum")
+
+
+# --- The link to the shop in emails ------------------------------------------------------------------------------
+
+
+@pytest.mark.usefixtures("cellar")
+def test_the_link_in_emails_leads_to_the_shops_present_page_of_the_wine(stranger: Client) -> None:
+    path = f"{MONTROSE}/shop?at=La+Cave+du+Pont"
+    assert stranger.get(path)["Location"] == MONTROSE  # the shop has no page
+    Merchant.objects.filter(pk="mch_083").update(website="https://cave.example/")
+    assert stranger.get(path)["Location"] == "https://cave.example/"
+    Offer.objects.filter(merchant="mch_083").update(url="https://cave.example/montrose?a=1&b=2")
+    assert stranger.get(path)["Location"] == "https://cave.example/montrose?a=1&b=2"
+    left("083", days=1)
+    assert stranger.get(path)["Location"] == "https://cave.example/montrose?a=1&b=2"
+
+
+@pytest.mark.usefixtures("cellar")
+@pytest.mark.parametrize("query", ["", "?at=", "?at=Nobody", "?at=https://evil.example/", "?at=%00", "?at=%ff"])
+def test_a_link_to_an_unknown_shop_leads_to_the_wines_page(stranger: Client, query: str) -> None:
+    response = stranger.get(f"{MONTROSE}/shop{query}")
+    assert (response.status_code, response["Location"]) == (302, MONTROSE)
+    assert stranger.post(f"{MONTROSE}/shop{query}").status_code == 405
+
+
+@pytest.mark.usefixtures("cellar")
+@pytest.mark.parametrize(
+    ("key", "label", "low"), [("30d", "30 days", "149.00"), ("90d", "90 days", "149.00"), ("1y", "All", "149.00")]
+)
+def test_the_chart_has_ranges_by_address(stranger: Client, key: str, label: str, low: str) -> None:
+    response = stranger.get(f"{MONTROSE}?range={key}")
+    seen = Page(response.content.decode())
+    assert str(response.context["chart"].low.value) == low
+    assert response.context["range"].label == label
+    assert range_shown(seen) == f"?range={key}#history"
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_a_range_keeps_the_price_in_the_address_and_an_unknown_one_is_90_days(stranger: Client) -> None:
+    links = [link["href"] for link in page(stranger, f"{MONTROSE}?target=150").all("a")]
+    assert "?target=150&range=1y#history" in links
+    for key in ("", "x", "%00", "9" * 5_000):
+        assert range_shown(page(stranger, f"{MONTROSE}?range={key}")) == "?range=90d#history"
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_all_goes_back_to_the_first_price_and_shows_gaps(stranger: Client) -> None:
+    left("083", days=6)
+    left("082", days=2)
+    project()
+    response = stranger.get(f"{MONTROSE}?range=all")
+    steps = [step for step, *_ in response.context["rows"]]
+    assert (steps[-1].price, (timezone.now() - steps[-1].at).days) == (Decimal("170.00"), 120)
+    assert steps[0].until is not None
+    (since, price) = Page(response.content.decode()).table("Since")[0]
+    assert (since[:10], price) == (f"{timezone.now() - timedelta(days=1):%Y-%m-%d}", "–")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_the_lowest_price_is_that_of_the_whole_history(stranger: Client) -> None:
+    asked("99.00", days=800, by=merchant(), of=wine())
+    project()
+    seen = words(stranger)
+    assert "Lowest price we’ve seen: $99.00 on " in seen
+    assert "30 days 90 days 1 year All" in seen
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize("key", ["30d", "90d", "1y", "all"])
+def test_a_chart_covers_only_the_time_that_we_have_watched(stranger: Client, key: str) -> None:
+    asked("100.00", days=5, by=merchant(), of=wine())
+    offered("90.00", days=1, by=merchant(), of=wine())
+    project()
+    response = stranger.get(f"{MONTROSE}?range={key}")
+    chart = response.context["chart"]
+    assert (chart.high.x, round(chart.low.x), chart.date_unit) == (0, 80, "day")
+    assert len(chart.dates) >= 2
+    assert "90 days" not in Page(response.content.decode()).words
+
+
+@pytest.mark.django_db
+def test_a_wine_known_for_minutes_has_no_chart_and_no_low(stranger: Client) -> None:
+    offered("90.00", days=0.005, by=merchant(), of=wine())
+    project()
+    seen = words(stranger)
+    assert "Price history No changes yet. First price: " in seen
+    assert "Lowest price we’ve seen" not in seen
+    assert seen.index("Offers 1 offer") < seen.index("Price history")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+def test_my_own_bottles_are_on_the_page_and_nobody_elses(as_alice: Client, stranger: Client) -> None:
+    mine = bottle(wine(), inside=cellar_of("alice"), quantity=7)
+    bottle(wine(), inside=cellar_of("bob"), quantity=5)
+    seen = page(as_alice)
+    assert "My bottles 2016 · 7 × 75 cl" in seen.words.replace("\u00a0", " ")
+    assert f"/cellar/bottles/{mine.pk}" in [link["href"] for link in seen.all("a")]
+    assert "5 ×" not in seen.words
+    assert "×" not in words(stranger)
+
+
+@pytest.mark.usefixtures("cellar")
+@pytest.mark.parametrize("formula", ["=cmd|' /C calc'!A0", "＝1+1"])
+def test_every_price_is_in_the_file_oldest_first_with_ends_and_late_ones(stranger: Client, formula: str) -> None:
+    merchant("083").__class__.objects.filter(pk="mch_083").update(name=formula)
+    left("083", days=6)
+    response = stranger.get(f"{MONTROSE}/prices.csv")
+    assert response["Content-Disposition"] == 'attachment; filename="wn_4417-prices.csv"'
+    head, *rows = csv.reader(io.StringIO(b"".join(response).decode("utf-8-sig")))
+    assert head == ["observed_at", "merchant_id", "merchant", "price_usd", "late"]
+    assert [(row[1], row[3], row[4]) for row in rows] == [
+        ("mch_082", "170.00", "no"),
+        ("mch_082", "150.00", "no"),
+        ("mch_082", "171.00", "no"),
+        ("mch_083", "149.00", "no"),
+        ("mch_082", "9.00", "yes"),
+        ("mch_083", "168.00", "no"),
+        ("mch_083", "", "no"),
+        ("mch_082", "160.00", "no"),
+    ]
+    assert {row[2] for row in rows} == {"Merchant X", f"'{formula}"}
+    assert [row[0] for row in rows] == sorted(row[0] for row in rows)
+
+
+@pytest.mark.django_db
+def test_the_file_of_no_wine_is_not_there(stranger: Client) -> None:
+    assert stranger.get("/wines/wn_none/prices.csv").status_code == 404
+    assert stranger.get("/wines/%00/prices.csv").status_code == 400
+
+
+@pytest.mark.usefixtures("cellar")
 def test_other_methods_are_refused(stranger: Client) -> None:
     assert stranger.put(MONTROSE).status_code == 405
     assert stranger.delete(MONTROSE).status_code == 405
