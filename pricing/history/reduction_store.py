@@ -17,7 +17,7 @@ from pricing.money.conversion import original_of
 from pricing.offers.selectors import WineOffers, load_offers
 from pricing.shopper import Shopper
 
-WINES_IN_A_RUN = 20_000  # the others wait for the next run
+WINES_IN_A_RUN = 10_000  # the others wait for the next run
 ELSEWHERE = "ZZ"  # a country that no shop names
 # Changed wines come first, and among them those that have waited longest.
 DUE_WINES = """

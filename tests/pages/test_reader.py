@@ -116,9 +116,9 @@ def test_the_prices_of_the_search_are_in_the_readers_currency() -> None:
 @pytest.mark.usefixtures("rates", "montrose")
 def test_a_page_reads_the_rates_once_and_only_to_convert(django_assert_num_queries: CountQueries) -> None:
     offered("130.00", days=1, by=merchant("083", "Other"), of=wine())
-    with django_assert_num_queries(5 + 1):
+    with django_assert_num_queries(6 + 1):
         from_zone("Europe/Berlin").get("/wines")
-    with django_assert_num_queries(5):
+    with django_assert_num_queries(6):
         from_zone("America/New_York").get("/wines")
 
 

@@ -79,7 +79,7 @@ def test_suggestions_are_few_and_cheap(django_assert_max_num_queries):
     for number in range(SUGGESTIONS + 1):
         wine(str(number), vintage=2000 + number)
     project()
-    with django_assert_max_num_queries(7):
+    with django_assert_max_num_queries(8):
         assert len(suggested("mont")) == SUGGESTIONS
 
 

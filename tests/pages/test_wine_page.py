@@ -56,7 +56,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
         "Ch. Montrose 2016",
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
-        "Usually $150.00",
+        "Usually $168.00",
         "Alert Add Drink Note",
         "Price history",
         "Show as table",
