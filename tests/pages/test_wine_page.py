@@ -56,7 +56,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
         "Ch. Montrose 2016",
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
-        "Usually $168.00",
+        "Usually $149.00",  # the first price of La Cave du Pont, which may have had it all along
         "Alert Add Drink Note",
         "Price history",
         "Show as table",
