@@ -287,9 +287,9 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     refresh_price_drops()
     as_alice.get("/")  # a new visit is written to the session
     # The session, the person, their address, that it works, what is unread; the drops with wines, offers and usual
-    # prices, and all pictures; their alerts: how many, those at their price, their twins, the offers; their wines, those
-    # for any vintage, the drops, offers, usual prices and names; the cellar, bottles without facts, those to drink,
-    # rates and their values, rates and the total, its change; merchants' credentials; their producers: the cellar,
-    # its wines, the alerts, and their news.
+    # prices, and all pictures; their alerts: how many, those at their price, their twins, the offers; their wines,
+    # those for any vintage, the drops, offers, usual prices and names; the cellar, bottles without facts, those to
+    # drink, rates and their values, rates and the total, its change; merchants' credentials; their producers: the
+    # cellar, its wines, the alerts, and their news.
     with django_assert_num_queries(5 + 5 + 4 + 6 + 8 + 1 + 4):
         as_alice.get("/")
