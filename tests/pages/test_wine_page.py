@@ -16,9 +16,8 @@ from pricing.models import Merchant, Offer
 from tests.cast import alert, described, merchant, wine
 from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
-from tests.pages.cellar import asked, came_back, left, offered, project
+from tests.pages.cellar import asked, left, offered, project
 from tests.pages.html import Page, unindent
-from tests.pages.results import listed_in
 from tests.pricing.observed import load_rates
 
 MONTROSE = "/wines/wn_4417"
@@ -57,7 +56,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
         "Ch. Montrose 2016",
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
-        "down 5% this week",
+        "Usually $149.00",  # the first price of La Cave du Pont, which may have had it all along
         "Alert Add Drink Note",
         "Price history",
         "Show as table",
@@ -227,15 +226,16 @@ def test_the_best_price_comes_from_an_offer_in_stock(stranger: Client) -> None:
     assert "Merchant X" in names  # who was the best keeps its name in the table
 
 
-@pytest.mark.slow
-@pytest.mark.usefixtures("cellar")
-def test_a_wine_without_an_offer_a_week_ago_shows_no_change(stranger: Client) -> None:
-    left("083", days=8)
-    offer = left("082", days=9)
-    came_back(offer, days=1)
-    assert "this week" not in words(stranger)
-    assert stranger.get(MONTROSE).context["week_ago"] is None
-    assert listed_in(stranger.get("/wines?q=montrose"))[0].week_ago is None
+@pytest.mark.django_db
+@pytest.mark.parametrize(
+    ("days_known", "price", "said"),
+    [(40, "80", "Reduced by 20%, usually $100.00"), (40, "96", "Usually $100.00"), (13, "80", "")],
+)
+def test_the_page_names_the_usual_price_after_two_weeks(stranger: Client, days_known, price, said) -> None:
+    asked("100", days=days_known, by=merchant(), of=wine())
+    offered(price, days=2, by=merchant(), of=wine())
+    seen = words(stranger).replace(" ,", ",")
+    assert seen.partition("checked just now")[2].partition("Alert")[0].strip() == said
 
 
 @pytest.mark.slow
@@ -284,13 +284,13 @@ def test_the_page_takes_a_fixed_number_of_queries(
         alert(str(20 + number))
     described(wine(), *(wine(str(year), vintage=year) for year in range(2000, 2010)))
     # The wine, other vintages, all their offers, its titles and history, near names, the picture, its
-    # days, how often it is checked; 6 to search for similar wines.
-    with django_assert_num_queries(15):
+    # days, its usual price, how often it is checked; 6 to search for similar wines.
+    with django_assert_num_queries(16):
         stranger.get(f"{MONTROSE}?target=100&merchant=mch_083")
-    with django_assert_num_queries(15):
+    with django_assert_num_queries(16):
         stranger.get(f"{MONTROSE}?range=all")
     # The session, the person, their address, what is unread; their alerts and cellar; pasted pages.
-    with django_assert_num_queries(15 + 4 + 2 + 1):
+    with django_assert_num_queries(16 + 4 + 2 + 1):
         as_alice.get(MONTROSE)
 
 
@@ -452,14 +452,3 @@ def test_the_file_of_no_wine_is_not_there(stranger: Client) -> None:
 def test_other_methods_are_refused(stranger: Client) -> None:
     assert stranger.put(MONTROSE).status_code == 405
     assert stranger.delete(MONTROSE).status_code == 405
-
-
-@pytest.mark.slow
-@pytest.mark.usefixtures("cellar")
-@pytest.mark.parametrize(("days", "is_compared"), [(1, True), (8, False)])
-def test_the_page_says_nothing_of_a_week_in_which_we_did_not_see_the_price(
-    stranger: Client, days: int, is_compared: bool
-) -> None:
-    seen_at = timezone.now() - timedelta(days=days)
-    Offer.objects.update(seen_at=seen_at, occurred_at=seen_at)
-    assert ("this week" in words(stranger)) is is_compared
