@@ -120,7 +120,7 @@ class Alert(BaseMemory):
         null=True, blank=True, help_text="When we emailed the owner that the wine is no longer listed."
     )
     silence_emailed_at = models.DateTimeField(
-        null=True, blank=True, help_text="When we last emailed the owner that none of its shops can be read."
+        null=True, blank=True, help_text="When we last emailed the owner that we can read no prices for it."
     )
     expires_at = models.DateTimeField(null=True, blank=True)
     deleted_at = models.DateTimeField(null=True, blank=True, help_text="Deleted alerts can be restored for some days.")

@@ -99,6 +99,7 @@ WINE_RETIRED = "We no longer list this wine."
 MAYBE_NOT_A_WINE = "This does not look like a wine."
 # Why a listing has no wine.
 DEFAULT_SIZE_INVALID = "There is no bottle of the merchant’s default size."
+WINE_NOT_FOUND = "We are not sure which wine this is."
 NAME_MISSING = "The name is missing."
 ADDING_WINES_OFF = "Not matched, because adding this merchant’s wines is turned off."
 CASE_PRICE_UNCLEAR = "Other prices of this wine suggest that this one is for a bottle, not for the case."
@@ -107,6 +108,9 @@ BOX_PRICE_UNCLEAR = "Other prices of this wine suggest that this one is for the 
 UNKNOWN_WINE_ID = "There is no listed wine with this ID."
 SIZE_MISMATCH = "The listing is a {listing} ml bottle, but the wine is {wine} ml."
 VINTAGE_MISMATCH = "The listing’s vintage is {listing}, but the wine’s is {wine}."
+
+UNREAD_PRODUCTS = "{shop} lists {count} more product{s} with these words that we could not read"
+FOR_BOTTLES = "for {count} bottles"
 
 MATCHED = "{listing} is now matched to {wine}."
 SET_ASIDE = "{listing} was set aside."
@@ -191,6 +195,7 @@ LIST_SHRUNKEN = (
     "The list has far fewer products than before. Prices were updated, but no offers were marked as out of stock. If"
     " the list is still this short tomorrow, we accept the new size. You can also accept it now."
 )
+LIST_UNREADABLE = "We could not read any row of the list. {reason}"
 HOST_PAUSED = "The site is busy, or has had enough requests from us for now."
 SHOP_LIMITS = "The shop limits automated readers."
 SHOPIFY_LIMITS_SIGNED = (
@@ -262,6 +267,9 @@ MERCHANT_WARNED = "We have emailed the merchant."
 MERCHANT_NOT_WARNED = "Please contact the merchant: we have no email address for it."
 REQUESTS_REFUSED = "The API has refused all {count:,} requests from {shop} for {duration}. The last error was {reason}"
 LIST_FAILED = "The price list “{name}” from {shop} was not imported. {reason}"
+LIST_WITHOUT_PRICES = "No row of the list has a price. Nothing was imported."
+MOSTLY_UNREAD = "Most wines of {shop} get no offer"
+WINES_UNREAD = "We could not read {unread:,} of the {wines:,} wines of {shop}. The commonest reasons: {reasons}."
 NO_USABLE_ROW = "None of its rows could be used. Its report says why."
 IMPORT_UNFINISHED = "Its import has not finished. See the dead letters."
 SOURCE_FAILING = "{address} has had no complete price list for {duration}. {reason}"

@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import replace
+from datetime import datetime
 from typing import Any
 from urllib.parse import urlencode
 
@@ -14,6 +15,7 @@ from django.utils import timezone
 from django.views.decorators.http import require_safe
 
 from pricing import labels
+from pricing.currencies.display_currency import current_reader
 from pricing.currencies.price_field import PriceField
 from pricing.exports import price_history
 from pricing.following.pasted import shop_lists
@@ -25,6 +27,8 @@ from pricing.search.news import NEW, REDUCED, find_my_news
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, MAX_COUNT
 from pricing.search.query import Query
 from pricing.search.results import list_results
+from pricing.search.syntax import parse_search
+from pricing.search.unread import UnreadAtShop, find_unread
 from pricing.visibility import get_visible_wine
 
 WEB_ADDRESS = re.compile(r"(?:https?://|www\.)\S+", re.IGNORECASE)
@@ -98,13 +102,15 @@ def wine_list(request: HttpRequest) -> HttpResponse:
     query, now = filters.query(text), timezone.now()
     if query.only:
         query = replace(query, first_ids=find_my_news(request.user.pk, now=now).of_kind(query.only))
-    results = list_results(query, user_id=request.user.pk, after=request.GET.get("after", ""), now=now)
+    after = request.GET.get("after", "")
+    results = list_results(query, user_id=request.user.pk, after=after, now=now)
     context = {
         "search": text,
         "filters": filters,
         "query": query,
         "found": results.found,
         "results": results,
+        "unread_products": [] if after else _find_unread(query, results.found.corrected, now),
         "of_my_producers": query.first_ids,
         "pictures": find_pictures(results.wine_ids),
         "alert_url": _alert_url(request, results.found.corrected or text),
@@ -113,6 +119,20 @@ def wine_list(request: HttpRequest) -> HttpResponse:
         "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),
     }
     return render(request, "wines/list.html", context)
+
+
+def _find_unread(query: Query, corrected: str, now: datetime) -> list[UnreadAtShop]:
+    """Tries the words as typed first: what we take for a typo may be the name of a product that we could not read."""
+    if query.only:
+        return []
+    shopper = current_reader()._replace(shop=query.shop)
+    for text in dict.fromkeys((query.text, corrected or query.text)):
+        words = parse_search(search_query.split_price_limit(text, shopper.currency)[1])
+        if found := find_unread(
+            words, shopper, region=query.region, vintage=query.vintage, colour=query.colour, now=now
+        ):
+            return found
+    return []
 
 
 def _alert_url(request: HttpRequest, text: str) -> str:

@@ -22,6 +22,7 @@ from pricing.history import price_drops
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
+from pricing.search import unread_index
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
 from winecellar.cellars.importing.preview.services import purge_previews
 from winecellar.cellars.matching import links
@@ -44,6 +45,9 @@ SCHEDULE = [
     # Rebuilds the search documents of another version, and converts their prices by the latest rates.
     Job("search-documents", "50 * * * *", search_index.update_outdated,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
+    # Lets search find the listings without a wine that no price list has brought, such as those of webhooks.
+    Job("unread-listings", "*/5 * * * *", unread_index.update_all,
+        heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.
     Job("value-cellars", "0 2 * * *", nightly.run,
         catch_up=CatchUp.each(7), heartbeat=NIGHTLY, time_limit=60 * MINUTE),
@@ -69,7 +73,7 @@ SCHEDULE = [
     # Sends one email to each user with an alert for a wine that is no longer listed.
     Job("retired-wines", "*/5 * * * *", alerts_scheduled_jobs.notify_of_retired_wines,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
-    # Emails users whose alerts have no shop that we can read. Daily, so that shops that fail on one day share an email.
+    # Emails users whose alerts get no price that we can read. Daily, so that shops that fail on one day share an email.
     Job("silent-alerts", "45 8 * * *", silence.notify_of_silence,
         heartbeat=NIGHTLY, time_limit=60 * MINUTE),
     # Emails users whose bottle has left its pasted page, and deletes the pages and private wines that nobody follows.

@@ -10,6 +10,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 from alerts import labels, services
 from alerts.cover.found import list_found
 from alerts.cover.reach import Reach
+from alerts.cover.unread import unread_of_alert
 from alerts.models import Alert
 from alerts.views import promises
 from alerts.views.forms import AlertForm, BaseAlertForm
@@ -29,6 +30,7 @@ from alerts.views.selectors import (
     list_alerts,
 )
 from alerts.views.similar_wines import list_similar_wines
+from pricing.currencies.display_currency import current_reader
 from pricing.following import unread_prices
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import merchant_names
@@ -121,13 +123,15 @@ def alert_edit(request: HttpRequest, pk: int) -> HttpResponse:
 
 
 def _describe_reach(alert: Alert) -> dict[str, object]:
-    """Returns the context of _reach.html or _no_reach.html."""
+    """Returns the context of _reach.html or _no_reach.html, and of _unread_products.html."""
     if alert.deleted_at or (alert.wine and alert.wine.retired_at):
         return {}
     reach = get_reach(alert)
+    unread_products = unread_of_alert(alert, country=current_reader().country, now=timezone.now())
+    context: dict[str, object] = {"reach": reach, "unread_products": unread_products}
     if reach.is_empty:
-        return {"reach": reach, "near": near_alert(alert)}
-    return {"reach": reach, "unread_prices": _list_unread_prices(alert, reach)}
+        return context | {"near": near_alert(alert)}
+    return context | {"unread_prices": _list_unread_prices(alert, reach)}
 
 
 def _list_unread_prices(alert: Alert, reach: Reach) -> list[unread_prices.UnreadWinePrice]:

@@ -17,12 +17,13 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from alerts import services
 from alerts.cover.found import list_found
+from alerts.cover.unread import unread_of_search
 from alerts.views import promises
 from alerts.views.alerts import find_alert, read_id
 from alerts.views.near_names import near_search
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.search_form import SearchAlertForm
-from alerts.views.search_preview import SearchCoverage, find_coverage
+from alerts.views.search_preview import find_coverage
 from pricing.currencies.display_currency import current_reader
 from pricing.pictures.selectors import find_pictures
 from pricing.search import unknown_origins
@@ -79,12 +80,14 @@ def render_search_form(request: HttpRequest, form: SearchAlertForm) -> HttpRespo
 
 
 def _describe_coverage(form: SearchAlertForm) -> dict[str, Any]:
-    search, coverage = form.saved_search(), _find_coverage(form)
+    search, shopper = form.saved_search(), _make_shopper(form)
+    coverage = find_coverage(search, shopper=shopper, target=form.alert_request().target)
     asks_for_origin = unknown_origins.asks_for_origin(search.text, search.region)
     return {
         "without_origin": unknown_origins.count_on_sale() if asks_for_origin else 0,
         "coverage": coverage,
         "reach": coverage.reach,
+        "unread_products": unread_of_search(search, shopper, now=timezone.now()),
         "query": QueryDict(urlencode(form.as_query())),
         "near": near_search(search) if coverage.reach.is_empty else None,
         "pictures": find_pictures([row.wine.pk for row in coverage.cheapest]),
@@ -96,16 +99,15 @@ def _empty_email_field() -> BoundField:
     return SearchAlertForm(visitor=True, today=timezone.localdate())["email"]
 
 
-def _find_coverage(form: SearchAlertForm) -> SearchCoverage:
+def _make_shopper(form: SearchAlertForm) -> Shopper:
     wanted, search = form.alert_request(), form.saved_search()
-    shopper = Shopper(
+    return Shopper(
         currency=wanted.currency,
         country=current_reader().country,
         includes_untaxed=wanted.includes_untaxed,
         includes_cases=wanted.includes_cases,
         shop=search.shop,
     )
-    return find_coverage(search, shopper=shopper, target=wanted.target)
 
 
 @login_required

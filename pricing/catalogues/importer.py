@@ -24,6 +24,7 @@ from django.db import transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib.garbage_collection import gc_disabled
+from pricing import labels
 from pricing.catalogues import completeness, corrected_columns, diff, leases, missing_rows, report, row_source, staging
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
@@ -36,8 +37,10 @@ from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.listings.wine_offers import row_time
 from pricing.listings.years import describe_disagreements
-from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
-from pricing.names.listed import ListedPrice, ListingDetails, strip_html
+from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing
+from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
+from pricing.names.products import is_wine
+from pricing.search import unread_index
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -54,6 +57,7 @@ COUNT_OF_VERDICT = {
 }
 MAX_WINDOWS = 20  # compared before their differences are recorded, however few these are
 MAX_REPEATS = 1_000  # earlier files that a short one is compared with: ten days of one every quarter of an hour
+SMALLEST_WHOLE_LIST = 3  # rows; a merchant with fewer wines may well have sold them all
 ABSENT_REASON = "no longer in the catalogue"
 CORRECTED_REASON = "read from the wrong columns"
 
@@ -105,7 +109,7 @@ def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress
         _find_absent(file)
     elif file.absent_done < file.absent:
         _process_absent(file, now)
-    else:
+    elif _index_unread(file, now) < unread_index.LISTINGS_AT_ONCE:
         _finish(file, now)
         return False
     return True
@@ -151,10 +155,24 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     file.settings["first_import"] = last_rows is None or _was_unfinished_first_import(reader.last_file)
     file.id_sample = staging.sample_ids(file.stage)
     file.shrunken = last_rows is not None and _is_shrunken(file, reader.last_file, usual_rows=last_rows)
+    if _has_lost_its_prices(file, reader):
+        _save_unread(file, reader)
+        raise row_source.FileRefusedError(labels.LIST_WITHOUT_PRICES)
     file.absent, file.status = None, Status.APPLYING
     with transaction.atomic():
         _save_unread(file, reader)
         file.save()
+
+
+def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader) -> bool:
+    """Returns whether no row has a price, and that would end offers that the shop has not meant to end.
+
+    A merchant may send only the wines that have sold out. The offers of pages without a price merely lapse.
+    """
+    if reader.has_price or file.lapses_unpriced:
+        return False
+    is_meant = file.is_sent and (file.shrunken or file.rows < SMALLEST_WHOLE_LIST or not reader.has_unpriced_stock)
+    return not is_meant
 
 
 def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> None:
@@ -305,6 +323,8 @@ def _record(
         if isinstance(listed, RejectedRow):
             rejected.append(listed)
             problems.add("taken", [rejection_problem(listed, raw)])
+            if is_wine(read_listing(raw.title, size=raw.size, vintage=raw.vintage, category=raw.category)):
+                problems.add("wines", [rejection_problem(listed, raw)])
         else:
             prices.append(listed)
             digests[raw.source_id] = row.digests
@@ -327,8 +347,16 @@ def _record(
     details = {price.source_id: price.listed for price in prices}
     raws = {raw.source_id: raw for raw in rows.values()}
     unmatched = [result.source_id for result in results if result.kept is KeptReason.UNMATCHED]
-    problems.add("taken", [unmatched_problem(unmatched_reason(details[each]), raws[each]) for each in unmatched])
+    by_id = {each: unmatched_problem(unmatched_reason(details[each]), raws[each]) for each in unmatched}
+    problems.add("taken", by_id.values())
+    problems.add("wines", [by_id[each] for each in _find_matched_before(file, unmatched)])
     return Counter(map(_count_name, results)) + Counter(rejected=len(rejected))
+
+
+def _find_matched_before(file: CatalogueFile, unmatched: Sequence[str]) -> list[str]:
+    """Returns the listings that keep their wine and its old price, although their rows have become unclear."""
+    listings = Listing.objects.filter(merchant=file.merchant_id, source_id__in=unmatched, wine__isnull=False)
+    return list(listings.order_by("source_id").values_list("source_id", flat=True))
 
 
 def _interpret(
@@ -428,6 +456,13 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
             report.save_remarks(file, Kind.ABSENT, remarks, already=file.absent_done)
         file.absent_done += len(source_ids)
         file.save(update_fields=["absent_done", "withdrawn"])
+
+
+def _index_unread(file: CatalogueFile, now: datetime) -> int:
+    """Lets search find the next listings that got no wine. Returns their number."""
+    with transaction.atomic(), gc_disabled():
+        leases.renew(file)
+        return unread_index.update_next(file.merchant, now=now)
 
 
 def _finish(file: CatalogueFile, now: datetime) -> None:

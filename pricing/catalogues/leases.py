@@ -20,6 +20,7 @@ from django.db.models.functions import Now
 from jobs.errors import LeaseLostError
 from pricing import labels
 from pricing.catalogues import staging
+from pricing.catalogues.problems import Problems
 from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
 
 log = structlog.get_logger(__name__)
@@ -119,8 +120,17 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     source_id = (file.settings or {}).get("source")
     if source_id is not None and not file.is_partial:  # the check of such a shop is still going on, or has failed
         source = PriceSource.objects.filter(pk=source_id)
-        if status == Status.DONE and not (file.shrunken or file.broken):
-            source.update(succeeded_at=now, failures=0, error="")
+        if failure := _describe_failure(file):
+            source.update(failures=F("failures") + 1, error=failure)
         else:
-            source.update(failures=F("failures") + 1, error=file.error or labels.LIST_SHRUNKEN)
+            source.update(succeeded_at=now, failures=0, error="")
     staging.drop(file.stage)
+
+
+def _describe_failure(file: CatalogueFile) -> str:
+    """Returns why a finished file makes a failed check, or "" if it does not."""
+    if file.status == Status.REFUSED or file.broken:
+        return file.error
+    if file.rejected == file.rows:
+        return labels.LIST_UNREADABLE.format(reason=Problems(file.problems).as_list()[0]["reason"])
+    return labels.LIST_SHRUNKEN if file.shrunken else ""

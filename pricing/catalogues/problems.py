@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -27,15 +28,16 @@ class Problem(NamedTuple):
 class Problems:
     """Counts the rows of a file by the reason why they were not accepted, with the first row as an example.
 
-    `stored` is saved with the file. Its parts are `unread`, replaced when the file is read again, and `taken`.
+    `stored` is saved with the file. Its parts are `unread`, replaced when the file is read again, and `taken`. The
+    part `wines` repeats those of `taken` that are wines and have no listing that waits for one: for the monitor.
     """
 
     def __init__(self, stored: dict[str, Any] | None) -> None:
         self.stored: dict[str, Any] = {"unread": {}, "taken": {}, **(stored or {})}
 
     def add(self, part: str, problems: Iterable[Problem]) -> None:
-        reasons = self.stored[part]
         for row, count, value in problems:
+            reasons = self.stored.setdefault(part, {})
             key = f"{row.field}|{row.reason}"
             if key not in reasons and len(reasons) >= MAX_REASONS:
                 key = OTHER_REASON
@@ -52,6 +54,13 @@ class Problems:
             example = {"line": line or None, "listing": source_id or None, "value": value}
             found.append({"field": field, "reason": reason, "rows": count, **example})
         return sorted(found, key=lambda each: (-each["rows"], each["line"] or 0))
+
+    def count_lost_wines(self) -> Counter[str]:
+        """Returns the numbers of the part `wines` by reason."""
+        counts: Counter[str] = Counter()
+        for key, (count, *_) in self.stored.get("wines", {}).items():
+            counts[key.partition("|")[2]] += count
+        return counts
 
 
 def rejection_problem(row: RejectedRow, raw: RawRow) -> Problem:

@@ -19,8 +19,10 @@ from pricing import labels
 from pricing.catalogues.completeness import ListOutline
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
+from pricing.catalogues.readers.availability import is_sold_out, is_unavailable
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.prices import is_amount, is_no_price
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.readers.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.sheet_reports import SheetReport
@@ -106,7 +108,8 @@ class CatalogueReader:
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []
         self.problems = Problems(None)
-        self.open_end = False
+        self.open_end = self.has_price = False
+        self.has_unpriced_stock = False  # only looked for until a row has a price
         self.broken = ""
         self._sheets: list[SheetReport] = []
         self._file = file
@@ -177,7 +180,11 @@ class CatalogueReader:
             raise FileRefusedError(f"{error} For example: {cells}. Nothing was imported.") from None
 
     def _with_prices_read(self, batch: list[NumberedRow]) -> list[NumberedRow]:
-        self._prices.feed(row.price for n, row in batch if n is not None)
+        rows = [row for n, row in batch if n is not None]
+        self._prices.feed(row.price for row in rows)
+        self.has_price = self.has_price or any(is_amount(row.price) for row in rows)
+        if not self.has_price:
+            self.has_unpriced_stock |= any(map(_is_unpriced_stock, rows))
         return batch
 
     def _reject(self, row: RejectedRow) -> list[NumberedRow]:
@@ -190,6 +197,11 @@ class CatalogueReader:
             return [(None, RawRow(row.line, row.source_id, ""))]
         self.nameless += 1
         return []
+
+
+def _is_unpriced_stock(row: RawRow) -> bool:
+    """Returns whether a row would end its offer without saying that it has sold out."""
+    return is_no_price(row.price) and not (is_sold_out(row.price) or is_unavailable(row.availability))
 
 
 EXCERPT_LENGTH = 20_000  # characters

@@ -62,6 +62,16 @@ def of_wines(wine_ids: Iterable[str], *, user_id: int) -> list[UnreadWinePrice]:
     return unread
 
 
+def list_reasons_of_wines() -> list[tuple[str, str]]:
+    """Returns the merchant's ID and the reason for each such wine of the shops that we check."""
+    merchant_ids = _pages_with_doubts().filter(source__paused_at=None).values("source__merchant")
+    unpriced = Listing.objects.filter(merchant__in=merchant_ids, source_id__startswith=PREFIX, price=None)
+    listings = list(unpriced.exclude(wine=None).only("merchant", "source_id"))
+    doubts = _load_doubts(listings)
+    keys = ((listing.merchant_id, listing.source_id) for listing in listings)
+    return [(key[0], doubts[key]) for key in keys if key in doubts]
+
+
 def _load_doubts(listings: Sequence[Listing]) -> dict[tuple[str, str], str]:
     """Returns the reasons by merchant and source ID."""
     keys = {page_of_listing(listing.source_id) for listing in listings}

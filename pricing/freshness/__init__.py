@@ -1,1 +1,4 @@
-"""Acts when a merchant's prices no longer arrive: missing_prices.py raises an alarm, and lapses.py ends the offers."""
+"""Acts when a merchant's prices no longer arrive: missing_prices.py raises an alarm, and lapses.py ends the offers.
+
+unread_shops.py finds, for the same alarm, the merchants whose prices arrive but mostly cannot be read.
+"""

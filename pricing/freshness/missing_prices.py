@@ -7,6 +7,7 @@ There is an incident for each way by which prices have stopped. Its subject says
     mch_082 api      its requests to the feeds API
     mch_082 shopify  the webhooks of its shop system
     mch_082 silent   all of these: its offers are about to end
+    mch_082 unread   they arrive, but most of its wines get no offer
 """
 
 from __future__ import annotations
@@ -29,9 +30,11 @@ from jobs.incidents.rules import Downtimes
 from jobs.lib.time_format import span
 from jobs.models import Incident
 from pricing import labels
+from pricing.catalogues.row_source import imported_files
 from pricing.feeds import arrivals
 from pricing.following.sources.retries import has_failed_too_long
 from pricing.freshness import lapses
+from pricing.freshness.unread_shops import find_unread_shops
 from pricing.models import (
     CatalogueFile,
     CatalogueSettings,
@@ -48,7 +51,7 @@ Status = CatalogueFile.Status
 NAME = "prices-missing"
 RELEASED_FOR_SOURCES, RELEASED_FOR_WEBHOOKS = "source-failing", "shop-silent"
 ALARM = Alarm("Prices no longer arrive: {subject}", WARN, "missing-prices")
-SOURCE, LISTS, API, SILENT = "source", "lists", "api", "silent"  # in subjects
+SOURCE, LISTS, API, SILENT, UNREAD = "source", "lists", "api", "silent", "unread"  # in subjects
 REGULAR_LISTS = 3  # on this many days, before we expect another
 # Fewer refusals, or those of a shorter time, may be one wrong price or a programmer's experiments.
 REFUSALS, REFUSED_FOR = 3, timedelta(hours=1)
@@ -63,7 +66,7 @@ def find_missing_prices(now: datetime) -> list[Condition]:
         *_find_warned_merchants(now),
     ]
     failures = [*_find_refused_requests(now), *_find_failed_lists(now), *_find_failing_sources(now, downtimes)]
-    by_subject = {condition.subject: condition for condition in silences + failures}
+    by_subject = {condition.subject: condition for condition in (*silences, *failures, *_find_mostly_unread(now))}
     return [by_subject[subject] for subject in sorted(by_subject)]
 
 
@@ -209,10 +212,16 @@ def _find_failing_sources(now: datetime, downtimes: Downtimes) -> Iterator[Condi
         yield Condition(NAME, f"{SOURCE} {source.pk}", WARN, summary, title)
 
 
+def _find_mostly_unread(now: datetime) -> Iterator[Condition]:
+    for shop in find_unread_shops(now):
+        title = labels.MOSTLY_UNREAD.format(shop=shop.merchant.name)
+        yield Condition(NAME, f"{shop.merchant.pk} {UNREAD}", WARN, shop.summary, title)
+
+
 def find_open_alarms() -> dict[str, datetime]:
     """Returns when the latest open incident about the prices that a merchant sends began, by merchant: 1 query."""
     incidents = Incident.objects.filter(alarm=NAME, closed_at=None).exclude(subject__startswith=f"{SOURCE} ")
-    rows = incidents.order_by("since").values_list("subject", "since")
+    rows = incidents.exclude(subject__endswith=f" {UNREAD}").order_by("since").values_list("subject", "since")
     return {subject.partition(" ")[0]: since for subject, since in rows}
 
 
@@ -221,12 +230,24 @@ def find_remedy(subject: str) -> tuple[str, str]:
     if subject.isdigit() or subject.startswith(f"{SOURCE} "):  # the first in incidents of earlier releases
         return "Show shop", reverse("followed-shop", args=[subject.removeprefix(f"{SOURCE} ")])
     merchant_id, _, way = subject.partition(" ")
+    if way == UNREAD:
+        return _find_unread_rows(merchant_id)
     file = _sent_lists().filter(merchant=merchant_id).order_by("-pk").first() if way == LISTS else None
     if file is None:
         return "Show merchant", change_url(Merchant, merchant_id)
     if _needs_columns(file):
         return "Choose columns", reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
     return "Show price list", change_url(CatalogueFile, file.pk)
+
+
+def _find_unread_rows(merchant_id: str) -> tuple[str, str]:
+    """The report of a list has an example for each reason. Webhooks leave only their listings."""
+    if source := PriceSource.shops.filter(merchant=merchant_id, kind=PriceSource.Kind.SITEMAP).first():
+        return "Show shop", reverse("followed-shop", args=[source.pk])
+    if file := imported_files(merchant_id).first():
+        return "Show price list", change_url(CatalogueFile, file.pk)
+    waiting = {"merchant__id__exact": merchant_id, "state": "waiting"}
+    return "Show listings", reverse("admin:pricing_listing_changelist", query=waiting)
 
 
 def _needs_columns(file: CatalogueFile) -> bool:
@@ -241,7 +262,7 @@ def find_released_name(subject: str) -> tuple[str, str] | None:
     owner, _, way = subject.partition(" ")
     if owner == SOURCE:
         return RELEASED_FOR_SOURCES, way
-    if way in (LISTS, API, SILENT):
+    if way in (LISTS, API, SILENT, UNREAD):
         return None
     return RELEASED_FOR_WEBHOOKS, subject
 

@@ -303,9 +303,9 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
 
 
 def set_aside(*, listing_id: int, now: datetime) -> bool:
-    """Marks an unmatched listing as none of our wines. Returns False if it is matched or was set aside before."""
-    unmatched = Listing.objects.filter(pk=listing_id, wine__isnull=True, set_aside_at__isnull=True)
-    return unmatched.update(set_aside_at=now) == 1
+    """Marks a listing as none of our wines, and hides it. Returns False if it is matched or is so already."""
+    unmatched = Listing.objects.filter(Q(set_aside_at=None) | Q(hidden_at=None), pk=listing_id, wine=None)
+    return unmatched.update(set_aside_at=now, hidden_at=now) == 1
 
 
 def expect_changes(merchant: Merchant) -> None:

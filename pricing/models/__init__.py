@@ -47,6 +47,7 @@ from pricing.models.projections import (
     PriceHistory,
     RemovedPrice,
     SearchWord,
+    UnreadDocument,
     WineDocument,
 )
 from pricing.models.sources import BotKey, PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
@@ -96,6 +97,7 @@ __all__ = [
     "SigningSecret",
     "SitemapPage",
     "SpecialOffer",
+    "UnreadDocument",
     "VariableProduct",
     "Wine",
     "WineAlias",

@@ -334,6 +334,9 @@ class Listing(OfferDetails):
     set_aside_at = models.DateTimeField(
         null=True, blank=True, help_text="When the product was marked as one that we do not list."
     )
+    hidden_at = models.DateTimeField(
+        null=True, editable=False, help_text="When an operator set it aside. Without a wine, it is then shown nowhere."
+    )
     in_file = models.BooleanField(default=False, help_text="Whether the merchant's last catalogue file had it.")
     missing_since = models.DateTimeField(
         null=True,

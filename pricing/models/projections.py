@@ -1,6 +1,6 @@
 """Defines the tables derived from events, offers and wines: price history, daily prices and the search index.
 
-Only their subscriptions and `manage.py rebuild` write them (pricing/history, pricing/search).
+Only workers and `manage.py rebuild` write them (pricing/history, pricing/search).
 """
 
 from django.contrib.postgres.fields import ArrayField
@@ -68,6 +68,30 @@ class WineDocument(models.Model):
 
     def __str__(self) -> str:
         return self.wine_id
+
+
+class UnreadDocument(models.Model):
+    """The searchable text of a listing that has a price but no wine. See pricing/search/unread_index.py."""
+
+    # Without a constraint, since a document without its listing is never found, and is deleted later.
+    listing = models.OneToOneField(
+        "pricing.Listing", on_delete=models.DO_NOTHING, primary_key=True, related_name="+", db_constraint=False
+    )
+    merchant_id = models.TextField()
+    digest = models.BigIntegerField(help_text="A hash of the listing's details that it was built from.")
+    version = models.TextField(help_text="The rules and data that it was built with.")
+    words = SearchVectorField(help_text="As for a wine.")
+    colour = models.TextField()
+    has_link = models.BooleanField(help_text="Whether the listing has the address of a page.")
+    reason = models.TextField(help_text="Why the listing has no wine.")
+    is_wine = models.BooleanField(help_text="Whether it is surely a wine of a kind that we list.")
+
+    class Meta:
+        default_permissions = ()
+        indexes = (GinIndex(name="pricing_unread_words", fields=["words"], fastupdate=False),)
+
+    def __str__(self) -> str:
+        return f"listing {self.listing_id}"
 
 
 class SearchWord(models.Model):

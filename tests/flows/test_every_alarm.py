@@ -33,7 +33,7 @@ from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests import cast, soak
 from tests.catalogues.conftest import _leave_no_stage  # noqa: F401
-from tests.catalogues.importing import taken
+from tests.catalogues.importing import csv, row, taken
 from tests.catalogues.test_changing_columns import BRANDS, imported_by_older_release
 from tests.deployment.test_disks import disk
 from tests.flows.watched_site import DAY, HOUR, MINUTE, STEP, site
@@ -431,6 +431,19 @@ def test_an_alarm_opens_by_itself_and_is_reported(site, request, alarm):
         series = f'jobs_incident_open_seconds{{alarm="{alarm}"'
         assert series in prometheus_rules.render()
         assert series in exported(site)
+
+
+@pytest.mark.slow
+def test_a_shop_whose_wines_mostly_get_no_offer_is_reported(site):
+    shop = cast.merchant()
+    shop.adds_wines = True
+    shop.save()
+    jeroboams = [row(n, title=f"Domaine Essai Malbec {n} Jeroboam", size="") for n in range(3)]
+    taken(shop, csv(*jeroboams), hours=(site.now - cast.NOW) / HOUR)
+    site.run_for(5 * MINUTE, 5 * MINUTE)
+    [email] = site.emails
+    assert (email.subject, "The size is unclear" in email.body) == ("Most wines of Merchant X get no offer", True)
+    assert 'jobs_incident_open_seconds{alarm="prices-missing",subject="mch_082 unread"' in exported(site)
 
 
 def exported(site):

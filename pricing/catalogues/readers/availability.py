@@ -77,6 +77,11 @@ def is_available(text: str) -> bool:
     return available
 
 
+def is_unavailable(text: str) -> bool:
+    """Returns whether a text clearly says that there are no bottles."""
+    return _read(text)[0] is False
+
+
 def read_quantity(text: str) -> int | None:
     """Returns how many bottles there are at least: “12+” are 12, “<6” is one. None for a word, or for cases."""
     return _read(text)[1]

@@ -99,6 +99,11 @@ def is_no_price(text: str) -> bool:
     return cell is not None and bool(_NOTHING.fullmatch(cell.number))
 
 
+def is_amount(text: str) -> bool:
+    """Returns whether a cell has a number other than zero, even if it proves to be no valid price."""
+    return split_amount(text) is not None and not is_no_price(text)
+
+
 def read_currency(text: str, *, row_currency: str, default: str) -> str:
     """Returns the currency of a price: the row's, else that in the price cell, else the merchant's `default`.
 
