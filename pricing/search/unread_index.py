@@ -27,8 +27,10 @@ LISTINGS_AT_ONCE = 2_000
 LEFT_OUT_ON_PURPOSE = (labels.MIXED_CASE, labels.WINE_RETIRED)
 
 IS_UNREAD = "listing.wine_id IS NULL AND listing.price IS NOT NULL AND listing.hidden_at IS NULL"
-DIGEST = r"""hashtextextended(concat_ws(E'\x1f', listing.title, listing.producer, listing.category, listing.tags,
-    listing.vintage, listing.pack, listing.size_ml, listing.unclear, listing.set_aside_at IS NULL, listing.url = ''), 0)"""
+DIGEST = r"""hashtextextended(concat_ws(
+    E'\x1f', listing.title, listing.producer, listing.category, listing.tags, listing.vintage, listing.pack,
+    listing.size_ml, listing.unclear, listing.set_aside_at IS NULL, listing.url = ''
+), 0)"""
 # Whether the `document` describes the `listing` as it is now.
 IS_CURRENT = f"listing.id = document.listing_id AND {IS_UNREAD} AND document.digest = {DIGEST}"
 FIND_OUTDATED = f"""
