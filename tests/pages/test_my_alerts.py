@@ -400,7 +400,8 @@ def test_the_page_takes_a_fixed_number_of_queries_and_shows_the_latest_of_a_long
     )
     # The alert, the offers, decisions, mails; the session, who it is, their address and that it works, what is unread,
     # how often we check and they want emails, and their pasted pages; twins. Its reach: twins, shops, unread prices.
-    with django_assert_num_queries(4 + 8 + 1 + 3):
+    # The products without an offer.
+    with django_assert_num_queries(4 + 8 + 1 + 3 + 1):
         seen = words(as_alice, f"/alerts/{one.pk}")
     assert seen.count("Reason ") == LOG_LENGTH
     assert "Reason 149." in seen

@@ -268,7 +268,7 @@ def test_the_list_takes_five_queries_however_many_wines_and_offers(
     project()
     with django_assert_num_queries(5):  # how many, which, the wines, their offers, their pictures
         stranger.get("/wines")
-    with django_assert_num_queries(4):  # a search counts and finds the wines at once
+    with django_assert_num_queries(4 + 1):  # a search counts and finds the wines at once; unread products
         stranger.get(
             "/wines?q=montrose&order=price&stock=on&low=1&high=90&vintage=2016&colour=red&region=france&shop=t"
         )
