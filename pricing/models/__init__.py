@@ -48,6 +48,7 @@ from pricing.models.projections import (
     Reduction,
     RemovedPrice,
     SearchWord,
+    UnreadDocument,
     WineDocument,
 )
 from pricing.models.sources import BotKey, PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
@@ -98,6 +99,7 @@ __all__ = [
     "SigningSecret",
     "SitemapPage",
     "SpecialOffer",
+    "UnreadDocument",
     "VariableProduct",
     "Wine",
     "WineAlias",
