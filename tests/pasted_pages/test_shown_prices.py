@@ -62,8 +62,12 @@ def published(body, *offers):
         "<h2>Vous aimerez aussi</h2><p>Petit-Figeac<p>44,00 €",
         '<a href="/other">€44.00</a>',
         f'<p>€40.00<span class="badge">Sold out</span><p>Sold out</p>{CART}',
-        "<p>€40.00<p>In stock</p><button disabled>Add to cart</button>",
-        '<p>€40.00</p><button id="product-addtocart-button" disabled>Add to Cart</button>',
+        "<p>€40.00</p><button disabled>Add to cart</button>",
+        '<p>€40.00</p><button name="add" disabled><span>Aggiungi al carrello</span></button><button>Share</button>',
+        '<p>€40.00</p><button disabled>Buy</button><div class="modal fade"><p>Out of stock</div>',
+        "<p>A corkscrew comes with each purchase of €45.00",
+        "<p>Decanter €9.00<p>€4.50",
+        f"{CART}<p>Petit-Figeac<p>€44.00",
         f"<p>€40.00</p><button disabled>Decrease</button>{CART}",
         f'<p>€40.00</p>{CART}<div class="upsells"><button disabled>Sold out</button></div>',
         "<p>€40.00</p><footer><button>Prices ex VAT</button><button>Prices inc VAT</button></footer>",
@@ -120,7 +124,7 @@ def test_what_a_buyer_pays_is_taken_from_the_page(body, expected):
         "<p>€32.00<p>€40.00",
         "<p>Members: €40.00",
         f"<p>€40.00</p>{CART}<p>Case of six",
-        "<p>€40.00</p><fieldset disabled><button>Add to cart</button></fieldset>",
+        "<p>€40.00<p>Out of stock</p><fieldset disabled><button>Add to cart</button></fieldset>",
         "<p>€40.00</p><button disabled>Uitverkocht</button><h2>Ook lekker</h2><button>In winkelwagen</button>",
         "<div>Single</div><div>€48.00</div><div>Mix Six</div><div>€40.00</div>",
         "<p>40,00 €<p>Carton de 6 bouteilles",
@@ -128,14 +132,51 @@ def test_what_a_buyer_pays_is_taken_from_the_page(body, expected):
         "<p>40,00 €<p>6,67 € pro Flasche",
         "<p>€40.00<p>Price per case",
         "<p>€40.00</p><button disabled>Sold out</button>",
-        '<p>€40.00</p><button name="add" disabled><span>Aggiungi al carrello</span></button><button>Share</button>',
-        '<p>€40.00</p><input type="submit" value="Nincs raktáron" disabled>',
+        '<p>€40.00</p><input type="submit" value="Elfogyott" disabled>',
         '<p>€40.00</p><a class="add-to-cart disabled" href="#">Épuisé</a>',
         "<p>€40.00<p>Leider ausverkauft",
     ],
 )
 def test_nothing_is_published_if_the_page_leaves_a_doubt(body):
     assert published(body) == []
+
+
+CENTS_APART = [
+    "<span>€</span><span>39</span><span><span>.</span>90</span>",
+    "<div>€39</div><div>.90</div>",
+    "<div>€</div><div>39,</div><div>90</div>",
+    "<div>39,90</div><div>€</div>",
+    '<div>€39</div><div class="price-cents">90</div>',
+    "<x-sign>€</x-sign><x-whole>39</x-whole><x-part>.90</x-part>",
+    "<span>39</span><span>€</span><span>90</span>",
+    "39 € <sup>90</sup>",
+    "<b>€39</b><small>90</small>",
+    "€<!-- -->39<!-- -->.<!-- -->90",
+]
+
+
+@pytest.mark.parametrize("marked_up", ["39.90", "45"])
+@pytest.mark.parametrize("body", CENTS_APART)
+def test_cents_in_their_own_element_are_part_of_the_price(body, marked_up):
+    assert published(body, euros(marked_up)) == ["39.9"]
+
+
+@pytest.mark.parametrize(
+    ("body", "expected"),
+    [
+        ("<div>€79</div><div>90</div>", "79.9"),
+        ("<div>79</div><div>€</div><div>90</div>", "79.9"),
+        ("<b>79</b> <b>90</b> €", "79.9"),
+        ("<p>€79.00", "79"),
+        ("<p>€75<p>12", "75"),
+    ],
+)
+def test_a_part_of_the_markups_price_agrees_with_it_and_another_price_does_not(body, expected):
+    assert published(body, euros("79.90")) == [expected]
+
+
+def test_a_colon_may_be_before_the_cents_of_crowns():
+    assert published("<p>129:90 kr", offer("149", priceCurrency="SEK")) == ["129.9"]
 
 
 def test_the_product_is_found_below_its_name_on_a_page_without_a_heading():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection
 from dataclasses import replace
 from decimal import Decimal
@@ -21,13 +22,36 @@ def confirm_prices(area: ProductArea, marked_up: Collection[Decimal | None]) -> 
     """Returns the area in which the markup's amounts are prices, unless they clearly are something else."""
     unseen = {amount for amount in marked_up if not area.find(amount)}
     amounts = []
-    for price in area.amounts:
+    for price in _join_cents(area.amounts, {amount for amount in unseen if amount and amount % 1}):
         if price.amount in unseen and (_is_only_list_price(price, area) or _is_reduced_price(price, area)):
             caption = price.caption or clean_text(area.lines[price.line_number].text)
             amounts.append(replace(price, kind=AmountKind.PRICE, caption=caption))
         else:
             amounts.append(price)
     return replace(area, amounts=amounts)
+
+
+def _join_cents(amounts: list[ShownPrice], unseen: set[Decimal]) -> list[ShownPrice]:
+    """Takes “$24” for the markup's 24.99, and “99 €” for its cents: only a style sheet may join the two."""
+    joined = []
+    for price in amounts:
+        has_cents = any(number["cents"] for number in NUMBER.finditer(price.caption) if _is_of(number, price))
+        same_whole = [amount for amount in unseen if amount // 1 == price.amount and not has_cents]
+        if len(same_whole) == 1:
+            joined.append(_restate(price, same_whole[0]))
+        elif has_cents or not (same_whole or any(amount % 1 * 100 == price.amount for amount in unseen)):
+            joined.append(price)
+    return joined
+
+
+def _is_of(number: re.Match[str], price: ShownPrice) -> bool:
+    return amount_of(number) == price.amount
+
+
+def _restate(price: ShownPrice, amount: Decimal) -> ShownPrice:
+    parts = {amount % 1 * 100: "", price.amount: str(amount)}
+    caption = NUMBER.sub(lambda number: parts.get(amount_of(number), number[0]), price.caption)
+    return replace(price, amount=amount, caption=clean_text(caption))
 
 
 def _is_only_list_price(price: ShownPrice, area: ProductArea) -> bool:

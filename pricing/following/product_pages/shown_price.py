@@ -20,6 +20,7 @@ from pricing.following.product_pages.product import UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea, whole_page
 from pricing.following.product_pages.reductions import are_adjacent, is_reduced, shows_percentage
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
+from pricing.following.product_pages.shown_stock import is_buy_button
 from pricing.following.product_pages.shown_terms import find_price_with_tax
 from pricing.following.product_pages.tiers import find_tiers
 from pricing.names.listed import read_listing
@@ -28,6 +29,7 @@ from pricing.text import fold
 
 MAX_CHANGE = 2  # an amount further from the markup's is more likely for something else
 MAX_LABEL_WORDS = 5
+MAX_UNKNOWN_WORDS = 2  # so few may mean “our price” in a language that we do not know
 
 
 class _ContradictedError(Exception):
@@ -129,7 +131,7 @@ def _is_shown_only_for_members(amount: Decimal, shown: ShownPrices) -> bool:
 
 
 def _check_unseen(amount: Decimal, marked_up: set[Decimal], others: list[ShownPrice], area: ProductArea) -> Decimal:
-    """The area does not show the markup's price. That counts unless another price stands in its place."""
+    """The area does not show the markup's price. That counts unless the product clearly has another."""
     near = [price for price in others if _is_near(price.amount, amount) and not has_condition(price, area)]
     if chosen := [price for price in area.amounts if price.amount in marked_up - {amount}]:
         # Pages often show only the chosen variant.
@@ -137,12 +139,24 @@ def _check_unseen(amount: Decimal, marked_up: set[Decimal], others: list[ShownPr
         if any(_nearest(price.amount, marked_up) == amount and _names_only_price(price, area) for price in rivals):
             raise _ContradictedError
         return amount
-    stated = [price for price in others if _names_only_price(price, area)]
-    if not (near or stated):
+    own = [price for price in others if _is_clearly_own(price, area, is_near=price in near)]
+    if not own:
         return amount
-    if len(marked_up) == 1 and len({price.amount for price in near}) == 1 and near[0] in stated:
+    is_only = len(marked_up) == 1 and len({price.amount for price in near}) == 1
+    if is_only and near[0] in own and _names_only_price(near[0], area):
         return near[0].amount
     raise _ContradictedError
+
+
+def _is_clearly_own(price: ShownPrice, area: ProductArea, *, is_near: bool) -> bool:
+    """Returns whether an amount is the product's price, and not that of an extra or of another product."""
+    if any(number < price.line_number and is_buy_button(line) for number, line in area.lines.items()):
+        return False
+    is_first = price is area.prices[0]
+    if _names_only_price(price, area):
+        return is_first or is_near
+    unknown_words = remove_known_words(without_amount(price.caption, price.amount)).split()
+    return is_first and is_near and 0 < len(unknown_words) <= MAX_UNKNOWN_WORDS
 
 
 def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductArea) -> Decimal:

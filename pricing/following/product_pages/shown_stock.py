@@ -1,4 +1,7 @@
-"""Reads whether a visitor can put the product into the cart, whatever the markup says."""
+"""Reads whether a page says that its product has sold out, whatever the markup says.
+
+A disabled button alone does not say so: many shops enable theirs with a script.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ def check_stock(
 ) -> list[Variant]:
     """Among several variants, the page speaks of the one whose price it shows first."""
     if len(variants) == 1:
-        if page.css_first(_MAGENTO_SOLD_OUT) or _says_sold_out(shown, area) or _has_only_disabled_button(area):
+        if page.css_first(_MAGENTO_SOLD_OUT) or _says_sold_out(shown, area):
             return [replace(variants[0], in_stock=False)]
     elif area.prices and _says_sold_out(shown, area):
         chosen = [variant for variant in variants if variant.price == area.prices[0].amount]
@@ -43,19 +46,14 @@ def _says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
     return not (_says_in_stock(area) or any(map(_can_buy, own_lines)))
 
 
-def _has_only_disabled_button(area: ProductArea) -> bool:
-    """Works in any language. A shop that says “In stock” enables its button with a script."""
-    buttons = [line for line in area.lines.values() if line.looks(Looks.BUTTON) and any(map(str.isalpha, line.text))]
-    to_buy = [line for line in buttons if line.looks(Looks.BUYS) or _says(line, shop_words.BUY)] or buttons
-    return bool(to_buy) and all(line.looks(Looks.DISABLED) for line in to_buy) and not _says_in_stock(area)
+def is_buy_button(line: Line) -> bool:
+    return line.looks(Looks.BUTTON) and (line.looks(Looks.BUYS) or _says(line, shop_words.BUY))
 
 
 def _can_buy(line: Line) -> bool:
-    if not line.looks(Looks.BUTTON) or line.looks(Looks.DISABLED):
+    if not is_buy_button(line) or line.looks(Looks.DISABLED):
         return False
-    if _says(line, shop_words.BUY):
-        return True
-    return line.looks(Looks.BUYS) and not _says(line, shop_words.SOLD_OUT)
+    return _says(line, shop_words.BUY) or not _says(line, shop_words.SOLD_OUT)
 
 
 def _says_in_stock(area: ProductArea) -> bool:
