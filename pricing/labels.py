@@ -268,7 +268,15 @@ SOURCE_FAILING = "{address} has had no complete price list for {duration}. {reas
 NOT_CHECKED = "The shop was not checked, or its list was not imported. See the dead letters."
 NO_PRODUCT = "We couldn’t find a product on this page. Paste the address of a single bottle’s page."
 SEVERAL_PRODUCTS = "This page lists several products. Paste the address of a single bottle’s page."
-NO_PRICE = "This page shows no price. The shop may show prices only to customers who have signed in."
+NO_PRICE = (
+    "We found no price for the product on this page. The shop may load it with a script, which we don’t run, or show it"
+    " only to customers who have signed in."
+)
+SOLD_OUT_WITHOUT_PRICE = "This page says that the bottle is out of stock, and shows no price for us to watch."
+PAGE_PROTECTED = "This page needs a password, so we can’t read it."
+ONLY_RANGE = "This page gives only a lowest price or a range, so we can’t tell what one bottle costs."
+AMOUNT_NOT_DISTINCT = "We can’t watch this amount, because we couldn’t be sure to find it again."
+AMOUNT_IN_DOUBT = "The page has changed, and we can’t tell which of its amounts is the price that you confirmed."
 ONLY_DAMAGED = "This page offers only damaged or used bottles. We don’t follow their prices."
 ONLY_LIST_PRICE = "We found only the crossed-out price on this page, not the current one."
 PRICE_CONTRADICTED = "This page gives different prices for the bottle, so we can’t tell which you would pay."

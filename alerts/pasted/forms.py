@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from hashlib import blake2b
+from itertools import zip_longest
 from typing import Any
 
 from django import forms
@@ -14,6 +15,7 @@ from pricing.constants import CURRENCIES
 from pricing.currencies.price_field import PriceField, set_currency
 from pricing.following.pasted.bottles import PageBottle, read_bottle
 from pricing.following.pasted.pins import Pin
+from pricing.following.pasted.shown_pins import can_find_again
 from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.money.amounts import format_money
@@ -52,14 +54,21 @@ class VariantChoice:
     variant: Variant
     price: str
     is_selected: bool
+    can_be_watched: bool
+    context: str  # what a page without markup says at the amount
 
 
 def list_choices(product: PageProduct) -> list[VariantChoice]:
     return [
         VariantChoice(
-            blake2b(repr(each).encode(), digest_size=6).hexdigest(), each, _price(each), each == product.selected
+            key=blake2b(repr(variant).encode(), digest_size=6).hexdigest(),
+            variant=variant,
+            price=_price(variant),
+            is_selected=variant == product.selected,
+            can_be_watched=can_find_again(product, variant),
+            context=place.text if place else variant.shown_as,
         )
-        for each in product.variants
+        for variant, place in zip_longest(product.variants, product.places)
     ]
 
 
@@ -134,9 +143,10 @@ def _find_doubts(pin: Pin) -> list[str]:
     """Returns what the user should check with care."""
     product, variant = pin.reading.product, pin.variant
     details = read_details(product, variant)
+    has_other_sizes = product.is_marked_up and len(product.variants) > 1
     doubts = {
         labels.MAYBE_NOT_WINE: not is_wine(details),
-        labels.SIZE_IN_DOUBT: details.unclear or (details.packing is None and len(product.variants) > 1),
+        labels.SIZE_IN_DOUBT: details.unclear or (details.packing is None and has_other_sizes),
         labels.QUANTITY_IN_DOUBT.format(count=variant.quantity): variant.quantity > 1,
         labels.PRICE_FROM_TEXT: not product.is_marked_up,
     }

@@ -88,7 +88,8 @@ def _confirm(
     chosen = next((each for each in choices if each.key == key or (not key and each.is_selected)), None)
     context |= {"product": reading.product, "choices": choices, "chosen": chosen}
     if chosen is None:
-        return render(request, "alerts/choose_variant.html", context | {"has_changed": "variant" in request.POST})
+        template = "alerts/choose_variant.html" if reading.product.is_marked_up else "alerts/choose_price.html"
+        return render(request, template, context | {"has_changed": "variant" in request.POST})
     pin = Pin(reading, chosen.variant)
     form = ConfirmationForm(request.POST if "variant" in request.POST else None, pin=pin, request=page_request)
     if form.is_valid():

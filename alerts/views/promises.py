@@ -20,6 +20,7 @@ from jobs.lib.database import fetch_tuples
 IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
 # How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
 # The first offer of a wine, or one of another vintage or for a search, may come from any shop that we follow.
+# A pasted bottle, private or public, has no offer until it is first in stock.
 INTERVALS = f"""
 WITH wanted (wine_id, merchant_id, awaits_others) AS (SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]))
 SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
@@ -31,6 +32,16 @@ CROSS JOIN LATERAL (
            bool_or(stopped_at IS NULL AND paused_at IS NOT NULL) AS is_paused, max(stopped_at) AS stopped_at
     FROM pricing_pricesource WHERE merchant_id = offer.merchant_id AND followed_at IS NOT NULL
 ) source
+UNION
+SELECT 'page' FROM wanted
+JOIN pricing_followedbottle bottle ON bottle.private_wine_id = wanted.wine_id
+JOIN pricing_pricesource source ON source.id = bottle.source_id AND {IS_CHECKED}
+UNION
+SELECT 'page' FROM wanted
+JOIN pricing_listing listing
+  ON listing.wine_id = wanted.wine_id AND listing.merchant_id = coalesce(wanted.merchant_id, listing.merchant_id)
+JOIN pricing_pricesource source ON source.merchant_id = listing.merchant_id AND {IS_CHECKED}
+JOIN pricing_followedbottle bottle ON bottle.source_id = source.id AND bottle.listing_id = listing.source_id
 UNION
 SELECT 'daily' FROM wanted
 WHERE (awaits_others OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))

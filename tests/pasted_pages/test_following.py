@@ -15,6 +15,7 @@ from jobs.testing import run_pending
 from pricing import labels
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import checks
+from pricing.following.shops import product_downloads
 from pricing.following.sources import services as sources
 from pricing.models import (
     FetchHost,
@@ -102,6 +103,23 @@ def test_without_a_target_the_alert_is_for_arrivals_and_drops(client, site):
     show(site, offer())
     [email] = next_day()
     assert "newly in stock" in email
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_public", [False, True])
+def test_the_alert_for_a_sold_out_page_promises_a_daily_check(client, site, is_public):
+    alert_page = follow_page(client, show(site, offer(None, availability="SoldOut"))).request["PATH_INFO"]
+    if is_public:
+        trust()
+        next_day()
+    assert Listing.objects.exists() == is_public
+    assert "We check the shop’s page once a day" in text_of(client.get(alert_page, follow=True))
+
+
+@pytest.mark.slow
+def test_a_page_that_is_too_long_is_called_too_large(client, site, monkeypatch):
+    monkeypatch.setattr(product_downloads, "MAX_BYTES", 100)
+    assert labels.PAGE_TOO_COMPLEX in text_of(client.get(paste(client, show(site, offer()))))
 
 
 @pytest.mark.slow

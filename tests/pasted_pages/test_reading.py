@@ -76,7 +76,6 @@ PAGES_AT_154 = {
     ),
     "open graph": page(product({}), head=tags(title=NAME, price__amount="154.00", price__currency="usd")),
     "stale json-ld": page(product(offer("120")), head=tags(price__amount="154", price__currency="USD"), body="$154"),
-    "no markup": page(body=f'<p id="product-price">USD 154</p><p id="shipping-price">USD 9</p>{CART}'),
 }
 
 
@@ -84,7 +83,7 @@ PAGES_AT_154 = {
 def test_the_price_of_the_pages_own_product_is_found(case):
     found = read(PAGES_AT_154[case])
     assert [(each.name, each.price, each.currency) for each in found.variants] == [(NAME, 154, "USD")]
-    assert found.is_marked_up == (case != "no markup")
+    assert found.is_marked_up
 
 
 @pytest.mark.parametrize(

@@ -26,6 +26,7 @@ from pricing.following.pasted.pins import (
     Reading,
     UnreadPriceError,
     find_variant,
+    is_from_text,
     narrow,
     note_rivals,
     renew,
@@ -114,15 +115,18 @@ def _download(source: PastedPage) -> tuple[Reading, str]:
 
 
 def _choose_etag(source: PastedPage) -> str:
-    """With cached pages, the ETag is theirs. A reading may lack the canonical address, or other combinations."""
+    """With cached pages, the ETag is theirs. A reading may lack the canonical address, places or combinations."""
     if not source.product or "canonical_url" not in source.product or source.cached_pages:
         return ""
-    variants = stored.load_reading(source.product).product.variants
-    return "" if any(options_in(variant.url) for variant in variants) else source.etag
+    product = stored.load_reading(source.product).product
+    if not (product.is_marked_up or product.places):
+        return ""
+    return "" if any(options_in(variant.url) for variant in product.variants) else source.etag
 
 
 def _read(page: Download) -> PageProduct:
-    return read_product(page.body or b"", content_type=page.headers.get("Content-Type", ""), url=page.url)
+    content_type = page.headers.get("Content-Type", "")
+    return read_product(page.body or b"", content_type=content_type, url=page.url, may_read_text=True)
 
 
 def _describe_error(error: FetchError | UnreadablePageError) -> str:
@@ -197,9 +201,10 @@ def _find_variant(followed: FollowedBottle, reading: Reading | MissingError, now
     if isinstance(reading, MissingError):
         raise reading
     pin = stored.load_pin(followed.pin)
-    reading = narrow(pin, reading)
-    pin = note_rivals(renew(pin, reading), reading)
-    followed.pin = stored.dump(pin)
+    if not is_from_text(pin, reading):
+        reading = narrow(pin, reading)
+        pin = note_rivals(renew(pin, reading), reading)
+        followed.pin = stored.dump(pin)
     variant = find_variant(pin, reading)
     if variant.is_price_unread:
         raise UnreadPriceError(labels.VARIANT_PRICE_UNREAD)

@@ -11,10 +11,13 @@ from operator import attrgetter
 from typing import Literal
 
 from pricing import labels
+from pricing.constants import TAX_EXCLUDED
 from pricing.following.pasted.bottles import describe_variant, read_bottle
 from pricing.following.pasted.candidates import PinCandidates, is_near
+from pricing.following.pasted.shown_pins import find_again
 from pricing.following.product_pages.addresses import chosen_options, options_in, split_address
 from pricing.following.product_pages.details import is_price_clear, read_details
+from pricing.following.product_pages.doubts import is_heading_of
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
 from pricing.following.product_pages.variations import is_variation
@@ -59,7 +62,34 @@ def narrow(pin: Pin, reading: Reading) -> Reading:
 
 def find_variant(pin: Pin, reading: Reading) -> Variant:
     """Raises MissingError."""
+    if is_from_text(pin, reading):
+        return _find_shown(pin, reading)
     return _find_candidate(pin, narrow(pin, reading))
+
+
+def is_from_text(pin: Pin, reading: Reading) -> bool:
+    """Returns whether the page had no price in its markup when the user confirmed it, or has none now."""
+    return not (pin.reading.product.is_marked_up and reading.product.is_marked_up)
+
+
+def _find_shown(pin: Pin, reading: Reading) -> Variant:
+    """While the page has the wine's heading and does not call it sold out, it may still sell it."""
+    before, product = pin.reading.product, reading.product
+    if _market(reading.url) != _market(pin.reading.url) and not pin.is_provisional:
+        raise UnreadPriceError(labels.OTHER_MARKET)
+    found = None if before.is_marked_up else find_again(before, pin.variant, product)
+    if found and _is_same_bottle(pin, product, found) and _has_same_tax(pin, product, found):
+        if found.price and pin.variant.currency not in ("", found.currency):
+            raise UnreadPriceError(labels.OTHER_CURRENCY)
+        return found
+    if not (is_heading_of(product.name, before.name) and any(variant.in_stock for variant in product.variants)):
+        raise MissingError(labels.VARIANT_MISSING)
+    raise UnreadPriceError(labels.NO_MARKUP if before.is_marked_up else labels.AMOUNT_IN_DOUBT)
+
+
+def _has_same_tax(pin: Pin, product: PageProduct, variant: Variant) -> bool:
+    old, new = read_details(pin.reading.product, pin.variant), read_details(product, variant)
+    return (old.tax == TAX_EXCLUDED) == (new.tax == TAX_EXCLUDED)
 
 
 def _find_candidate(pin: Pin, reading: Reading) -> Variant:

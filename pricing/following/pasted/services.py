@@ -12,6 +12,7 @@ from pricing import labels
 from pricing.following.pasted import hosts, prices, publishing, shop_lists, stored
 from pricing.following.pasted.bottles import PageBottle
 from pricing.following.pasted.pins import MissingError, Pin, find_variant
+from pricing.following.pasted.shown_pins import can_find_again
 from pricing.following.sources import services as sources
 from pricing.following.sources.services import SourceRefusedError
 from pricing.models import FollowedBottle, Merchant, PageHost, PastedPage, PriceSource, Wine
@@ -64,6 +65,8 @@ def follow_bottle(
 ) -> FollowedBottle:
     """Follows a variant for one user, in place of their earlier choice of that bottle. Raises SourceRefusedError."""
     _refuse_page(source.address)
+    if not can_find_again(pin.reading.product, pin.variant):
+        raise SourceRefusedError(labels.AMOUNT_NOT_DISTINCT)
     if not prices.is_storable(pin.variant, bottle, now=now):
         raise SourceRefusedError(labels.PRICE_OUT_OF_RANGE)
     with transaction.atomic():

@@ -8,7 +8,7 @@ from typing import Any
 
 from pricing.following.pasted.bottles import PageBottle
 from pricing.following.pasted.pins import Pin, Reading
-from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.product import PageProduct, Place, Variant
 from pricing.names.details import Vintage
 
 Json = dict[str, Any]
@@ -24,9 +24,10 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
 
 
 def _move_beside_product(reading: Json) -> None:
-    """Moves the canonical address and the tags to where the stored form has them."""
-    if tags := reading["product"].pop("tags"):
-        reading["tags"] = tags
+    """Moves the canonical address, the tags and the places to where the stored form has them."""
+    for name in ("tags", "places"):
+        if value := reading["product"].pop(name):
+            reading[name] = value
     if (url := reading["product"].pop("canonical_url")) is not None:
         reading["canonical_url"] = url
 
@@ -41,6 +42,7 @@ def load_reading(stored: Json) -> Reading:
     selected = product["selected"] and _load_variant(product["selected"])
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
     beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
+    beside["places"] = tuple(Place(**place) for place in stored.get("places", ()))
     return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 

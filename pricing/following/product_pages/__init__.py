@@ -7,6 +7,8 @@ shown_price.py, shown_terms.py and shown_stock.py correct the variants. marked_u
 tiers.py tell a sale from a price for members or by quantity, and doubts.py an unreadable price from a product that is
 gone.
 
+For a pasted page without a price in its markup, unmarked.py lists the amounts, and places.py describes where each is.
+
 facts.py finds the product's table of facts, and variations.py WooCommerce's variations. attributes.py reads both, as
 it does for the lists, webhooks and exports of shop systems, and variant_names.py adds the result to the variants.
 cases.py names a case or a minimum quantity.

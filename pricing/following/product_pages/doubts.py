@@ -22,10 +22,12 @@ def find_doubt(error: UnreadablePageError, known_names: Iterable[str]) -> str:
         return ""
     if product.is_marked_up:
         return str(error)
-    return labels.NO_MARKUP if any(_is_heading_of(product.name, name) for name in known_names) else ""
+    if not any(is_heading_of(product.name, name) for name in known_names):
+        return ""
+    return labels.NO_MARKUP if str(error) in (labels.NO_PRODUCT, labels.SEVERAL_PRODUCTS) else str(error)
 
 
-def _is_heading_of(heading: str, name: str) -> bool:
+def is_heading_of(heading: str, name: str) -> bool:
     """A variant's name may add a size to the heading. The heading of a category has only a word or two of it."""
     heading_words, name_words = words_of(heading), words_of(name.partition(ATTRIBUTES)[0])
     return heading_words <= name_words and len(heading_words) * 2 > len(name_words)

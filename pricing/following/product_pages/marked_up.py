@@ -23,7 +23,7 @@ def confirm_prices(area: ProductArea, marked_up: Collection[Decimal | None]) -> 
     unseen = {amount for amount in marked_up if not area.find(amount)}
     amounts = []
     for price in _join_cents(area.amounts, {amount for amount in unseen if amount and amount % 1}):
-        if price.amount in unseen and (_is_only_list_price(price, area) or _is_reduced_price(price, area)):
+        if price.amount in unseen and (is_only_list_price(price, area) or _is_reduced_price(price, area)):
             caption = price.caption or clean_text(area.lines[price.line_number].text)
             amounts.append(replace(price, kind=AmountKind.PRICE, caption=caption))
         else:
@@ -54,7 +54,8 @@ def _restate(price: ShownPrice, amount: Decimal) -> ShownPrice:
     return replace(price, amount=amount, caption=clean_text(caption))
 
 
-def _is_only_list_price(price: ShownPrice, area: ProductArea) -> bool:
+def is_only_list_price(price: ShownPrice, area: ProductArea) -> bool:
+    """Returns whether only its class calls it a list price, and no lower price is there to replace it."""
     if price.looks & Looks.FORMER != Looks.LIST_PRICE:
         return False
     is_called_former = shop_words.FORMER_PRICE.search(fold(area.lines[price.line_number].text))

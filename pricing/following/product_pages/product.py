@@ -56,14 +56,30 @@ class Variant:
 
 
 @dataclass(frozen=True, slots=True)
+class Place:
+    """Where and how a page without markup shows an amount."""
+
+    text: str  # for the user to recognise it by
+    label: str  # the words in its line that tell it from other amounts
+    label_above: str  # those of the line above
+    lines_down: int  # from the heading
+    currencies: str  # that its sign can mean
+    role: Literal["price", "former", "range"]  # "former": a lower price beside it seems to replace it
+    is_reduced: bool
+    has_condition: bool
+    has_id: bool  # its element has an ID such as `product-price`
+
+
+@dataclass(frozen=True, slots=True)
 class PageProduct:
     name: str
     variants: tuple[Variant, ...]  # at least one
     selected: Variant | None = None  # the one that the address names, or the only one
     producer: str = ""
     category: str = ""
-    is_marked_up: bool = True  # else the price comes from the page's text, and a person has to confirm it
+    is_marked_up: bool = True  # else its variants are the amounts in its text, and a person has to choose one
     delivers_to: frozenset[str] = frozenset()  # the countries in its shipping details, unchecked
     canonical_url: str | None = ""  # as the page names it. None in a stored reading that has not looked for it
     tags: str = ""  # see origins/tags.py
     other_combinations: tuple[Variant, ...] = ()  # without prices, which are on the pages at their links
+    places: tuple[Place, ...] = ()  # without markup: one for each variant. An old stored reading has none

@@ -73,7 +73,7 @@ def whole_page(shown: ShownPrices) -> ProductArea:
     return ProductArea(dict(enumerate(shown.lines)), amounts)
 
 
-def find_area(shown: ShownPrices, name: str) -> ProductArea:
+def find_area(shown: ShownPrices, name: str, *, max_lines_to_price: int = MAX_LINES_TO_PRICE) -> ProductArea:
     """Returns an empty area if no heading names the product."""
     start = _find_heading(shown.lines, name)
     if start is None:
@@ -82,7 +82,7 @@ def find_area(shown: ShownPrices, name: str) -> ProductArea:
     amounts = [price for price in shown.all if not price.looks & (apart | Looks.LINK)]
     priced_lines = {price.line_number for price in amounts if price.currencies and price.kind is AmountKind.PRICE}
 
-    lines, room, has_price = {start: shown.lines[start]}, MAX_LINES_TO_PRICE, False
+    lines, room, has_price = {start: shown.lines[start]}, max_lines_to_price, False
     for number, line in enumerate(shown.lines[start + 1 :], start + 1):
         if line.looks(apart):
             continue

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import re
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from functools import partial
 from urllib.parse import urlsplit
 
 from selectolax.lexbor import LexborHTMLParser, SelectolaxError
 
 from pricing import labels
-from pricing.following.product_pages import markup
+from pricing.following.product_pages import markup, shop_words, unmarked
 from pricing.following.product_pages.addresses import names_variant, split_address
-from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.product_pages.cases import read_minimum, sell_by, settle_case
-from pricing.following.product_pages.combination_form import find_form
+from pricing.following.product_pages.combination_form import CombinationForm, find_form
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
 from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
 from pricing.following.product_pages.marked_up import confirm_prices
@@ -22,11 +22,10 @@ from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea, find_area
-from pricing.following.product_pages.shown import ShownPrices
+from pricing.following.product_pages.shown import ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
 from pricing.following.product_pages.shown_stock import check_stock
 from pricing.following.product_pages.shown_terms import add_shown_terms
-from pricing.following.product_pages.unmarked import read_unmarked
 from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
 from pricing.following.product_pages.variations import read_variations
@@ -37,44 +36,41 @@ from security.capped_process import CapExceededError, run_capped
 MAX_BYTES = 5_000_000
 CPU_SECONDS = 4
 MEMORY_BYTES = 300_000_000
-# Magento marks up the cheapest variant as the price, and only the text says so.
-_FROM_PRICE = re.compile(
-    r"\W*(?:as low as|(?:price[sd]? |starting )?from|starting at"
-    r"|ab|[aà] partir de|d[eè]s|a partire da|da|desde|vanaf)\b\W*(?:[a-z]{1,3}\W*)?[0-9]",
-    re.IGNORECASE,
-)
 _PASSWORD_FORM = "body.single-product form.post-password-form"  # noqa: S105
 _GROUP_FORM = "form.grouped_form"
 _SHOPS = frozenset({"organization", "website", "store", "onlinestore", "liquorstore", "localbusiness"})
 
 
-def read_product(body: bytes, *, content_type: str, url: str) -> PageProduct:
+def read_product(body: bytes, *, content_type: str, url: str, may_read_text: bool = False) -> PageProduct:
     """Returns the product that a page is about. `url` is its address after redirects. Raises UnreadablePageError.
+
+    With `may_read_text`, a page without a price in its markup has the amounts below its heading as variants.
 
     It runs in a child process: by the HTML standard, a small page can take minutes or gigabytes to parse.
     """
     try:
-        return run_capped(extract_product, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
+        extract = partial(extract_product, may_read_text=may_read_text)
+        return run_capped(extract, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
     except CapExceededError as error:
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
 
 
-def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
+def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: bool = False) -> PageProduct:
     """Does the work of `read_product`, without its limits."""
     try:
         page = parse(body, content_type)
     except SelectolaxError as error:  # it accepts any text, so memory has run out
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
     if page.css_first(_PASSWORD_FORM):  # plugins leave the price in the markup
-        raise UnreadablePageError(labels.NO_PRODUCT)
+        raise UnreadablePageError(labels.PAGE_PROTECTED)
     tags = markup.read_meta_tags(page)
     formats = [markup.read_json_ld(page), markup.read_microdata(page), markup.read_rdfa(page)]
     found = [markup.find_products(each) for each in formats]
     subject, shown = PageSubject(page, tags, url), ShownPrices(page)
     own = [nodes for each in (*found, markup.read_open_graph(tags)) if (nodes := subject.choose(each))]
-    is_marked_up = bool(own or any(found))
-    if not is_marked_up and (unmarked := read_unmarked(page, shown)):
-        own = [unmarked]
+    by_id = unmarked.find_price_by_id(page, shown) if may_read_text and not (own or any(found)) else None
+    if may_read_text and not (own or by_id):
+        subject.heading = unmarked.find_heading(page, shown) or subject.heading
     nodes = [node for each in own for node in each]
     name = next(filter(None, map(name_of, nodes)), subject.heading)
     area, own_part = find_area(shown, name), OwnPart(page, name)
@@ -90,42 +86,91 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
         category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
         tags=join_tags(described.tags, read_marked_up_tags(nodes)),
-        is_marked_up=is_marked_up and bool(own and name),
+        is_marked_up=bool(own and name),
         delivers_to=_destinations(nodes),
         canonical_url=subject.canonical_url,
     )
-
-    def with_attributes(variants: list[Variant]) -> PageProduct:
-        others: tuple[Variant, ...] = ()
-        if any(own_part.select(_GROUP_FORM)):
-            variants = list(map(name_group, variants))
-        elif form and len(variants) == 1:
-            variants, others = [form.name_chosen(variants[0])], form.list_others(name)
-        else:
-            variants = add_facts(variants, facts)
-        if len(variants) == 1:
-            variants = [settle_case(variants[0], area, minimum=read_minimum(own_part))]
-        return replace(product, variants=tuple(variants), selected=_select(variants, url), other_combinations=others)
-
-    def without_price(reason: str, *, in_stock: bool = True) -> UnreadablePageError:
-        unpriced = check_stock([Variant(name, None, "", in_stock)], page, shown, area)
-        return UnreadablePageError(reason, with_attributes(unpriced))
-
-    if not (own and name):
-        raise without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
+    visible = _VisiblePage(page, url, shown, area, own_part, facts, form, product)
+    image_url = absolute_url(url, tags.get("og:image", ""))
     reader = VariantReader(url, shown)
-    variants = _read_markup(reader, own, name, shown, image_url=absolute_url(url, tags.get("og:image", "")))
+    variants = _read_markup(reader, own, name, shown, image_url=image_url) if name else []
     if not variants and reader.has_seen_damaged:
-        raise without_price(labels.ONLY_DAMAGED, in_stock=False)
+        raise visible.without_price(labels.ONLY_DAMAGED, in_stock=False)
+    if not variants and may_read_text and name and not form:
+        others = [name_of(node) for each in found for node in each if not any(node is same for same in nodes)]
+        return visible.read_text(by_id, other_products=others, image_url=image_url)
+    if not product.is_marked_up:
+        raise visible.without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
     if not variants:
-        raise without_price(labels.NO_PRICE)
+        raise visible.without_price(labels.NO_PRICE)
     try:
         if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
             variants = [sell_by(_check_signs(variant, shown), variant.quantity) for variant in variations]
             return replace(product, variants=tuple(variants), selected=_select(variants, url))
-        return with_attributes(_check_with_page(variants, page, shown, area, is_marked_up=is_marked_up))
+        return visible.check(variants)
     except UnreadablePageError as error:
-        raise without_price(str(error), in_stock=any(variant.in_stock for variant in variants)) from error
+        raise visible.without_price(str(error), in_stock=any(variant.in_stock for variant in variants)) from error
+
+
+@dataclass(frozen=True, slots=True)
+class _VisiblePage:
+    """What visitors see of a product. It gives the `product` its variants."""
+
+    page: LexborHTMLParser
+    url: str
+    shown: ShownPrices
+    area: ProductArea
+    own_part: OwnPart
+    facts: list[Attribute]
+    form: CombinationForm | None
+    product: PageProduct
+
+    def check(self, variants: list[Variant]) -> PageProduct:
+        """Corrects the markup's variants. Raises UnreadablePageError."""
+        area = confirm_prices(self.area, [variant.price for variant in variants])
+        return self._with_attributes(self._add_shown(check_prices(variants, self.shown, area), area))
+
+    def read_text(self, by_id: ShownPrice | None, *, other_products: list[str], image_url: str) -> PageProduct:
+        """Makes a variant of each amount that may be the price. Raises UnreadablePageError."""
+        area = unmarked.find_text_area(self.shown, self.product.name, other_products)
+        amounts = unmarked.list_amounts(self.shown, area, by_id)
+        if reason := unmarked.find_refusal(self.product, self.shown, area, amounts, other_products):
+            raise self.without_price(reason)
+        variants: list[Variant] = []
+        for price, _ in amounts:
+            currency = min(price.currencies) if len(price.currencies) == 1 else ""
+            variant = Variant(self.product.name, price.amount, currency, in_stock=True, image_url=image_url)
+            variants += self._with_attributes(self._add_shown([variant], area)).variants
+        return replace(
+            self.product,
+            variants=tuple(variants),
+            selected=variants[0] if amounts[0].place.has_id else None,
+            is_marked_up=False,
+            places=tuple(amount.place for amount in amounts),
+        )
+
+    def without_price(self, reason: str, *, in_stock: bool = True) -> UnreadablePageError:
+        unpriced = check_stock([Variant(self.product.name, None, "", in_stock)], self.page, self.shown, self.area)
+        return UnreadablePageError(reason, self._with_attributes(unpriced))
+
+    def _add_shown(self, variants: list[Variant], area: ProductArea) -> list[Variant]:
+        """Adds their terms, currency and stock. Raises UnreadablePageError."""
+        variants = add_shown_terms(variants, self.shown, area)
+        variants = [_check_signs(variant, self.shown) for variant in variants]
+        return check_stock(variants, self.page, self.shown, area)
+
+    def _with_attributes(self, variants: list[Variant]) -> PageProduct:
+        others: tuple[Variant, ...] = ()
+        if any(self.own_part.select(_GROUP_FORM)):
+            variants = list(map(name_group, variants))
+        elif self.form and len(variants) == 1:
+            variants, others = [self.form.name_chosen(variants[0])], self.form.list_others(self.product.name)
+        else:
+            variants = add_facts(variants, self.facts)
+        if len(variants) == 1:
+            variants = [settle_case(variants[0], self.area, minimum=read_minimum(self.own_part))]
+        selected = _select(variants, self.url)
+        return replace(self.product, variants=tuple(variants), selected=selected, other_combinations=others)
 
 
 def _read_markup(
@@ -141,18 +186,6 @@ def _read_markup(
     if not readings:
         return []
     return [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
-
-
-def _check_with_page(
-    variants: list[Variant], page: LexborHTMLParser, shown: ShownPrices, area: ProductArea, *, is_marked_up: bool
-) -> list[Variant]:
-    """Corrects the variants by what visitors see. Raises UnreadablePageError."""
-    if is_marked_up:
-        area = confirm_prices(area, [variant.price for variant in variants])
-        variants = check_prices(variants, shown, area)
-    variants = add_shown_terms(variants, shown, area)
-    variants = [_check_signs(variant, shown) for variant in variants]
-    return check_stock(variants, page, shown, area)
 
 
 def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:
@@ -190,7 +223,7 @@ def _check_signs(variant: Variant, shown: ShownPrices) -> Variant:
         raise UnreadablePageError(labels.TWO_CURRENCIES)
     if not variant.currency and len(signs) == 1:
         variant = replace(variant, currency=min(signs))
-    if not variant.range_end and _FROM_PRICE.match(variant.shown_as):
+    if not variant.range_end and shop_words.FROM_PRICE.match(variant.shown_as):
         variant = replace(variant, range_end="low")
     return variant
 

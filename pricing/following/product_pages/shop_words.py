@@ -115,3 +115,9 @@ OTHER_PRODUCTS = _any_of(
     r"ahnliche\w*|empfehl\w+|kauften auch|gefallen|aimerez|similaires",
     r"correlati|simili|piacer\w+|relacionados|gustar\w*|gerelateerde",
 )
+# Magento marks up the cheapest variant as the price, and only the text says so. This one is for text as it is written.
+FROM_PRICE = re.compile(
+    r"\W*(?:as low as|(?:price[sd]? |starting )?from|starting at"
+    r"|ab|[aà] partir de|d[eè]s|a partire da|da|desde|vanaf)\b\W*(?:[a-z]{1,3}\W*)?[0-9]",
+    re.IGNORECASE,
+)

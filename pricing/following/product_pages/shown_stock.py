@@ -26,15 +26,15 @@ def check_stock(
 ) -> list[Variant]:
     """Among several variants, the page speaks of the one whose price it shows first."""
     if len(variants) == 1:
-        if page.css_first(_MAGENTO_SOLD_OUT) or _says_sold_out(shown, area):
+        if page.css_first(_MAGENTO_SOLD_OUT) or says_sold_out(shown, area):
             return [replace(variants[0], in_stock=False)]
-    elif area.prices and _says_sold_out(shown, area):
+    elif area.prices and says_sold_out(shown, area):
         chosen = [variant for variant in variants if variant.price == area.prices[0].amount]
         return [replace(variant, in_stock=False) if [variant] == chosen else variant for variant in variants]
     return variants
 
 
-def _says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
+def says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
     """Themes hide such a notice by style sheets that we do not read, so a button that works outweighs it."""
     lines = [line for line in area.lines.values() if not line.looks(Looks.CHOICE | Looks.LINK | Looks.TITLE)]
     notices = [line for line in lines if _says(line, shop_words.SOLD_OUT)]

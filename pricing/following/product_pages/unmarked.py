@@ -1,21 +1,38 @@
-"""Reads the price of a page without any product markup, if its template leaves no doubt.
+"""Lists the amounts that may be the price on a page without a price in its markup, the likeliest first.
 
-An ID is unique on a page, so elements with IDs such as `product-price` hold the page's own price. Lists of
-products use classes or numbered IDs.
+The likeliest is sometimes wrong. So this is only for pasted pages, whose users say which amount is the price.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
+from dataclasses import replace
+from decimal import Decimal
+from typing import NamedTuple
 
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
-from pricing.following.product_pages.document import attribute, clean_text
-from pricing.following.product_pages.lines import ADD_TO_CART
-from pricing.following.product_pages.markup import Node
-from pricing.following.product_pages.shown import ShownPrices
+from pricing import labels
+from pricing.constants import LARGEST_NATIVE_PRICE
+from pricing.following.product_pages.document import attribute, clean_text, words_of
+from pricing.following.product_pages.lines import ADD_TO_CART, Looks
+from pricing.following.product_pages.marked_up import is_only_list_price
+from pricing.following.product_pages.places import find_place
+from pricing.following.product_pages.product import PageProduct, Place
+from pricing.following.product_pages.product_area import ProductArea, find_area, whole_page
+from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
+from pricing.following.product_pages.shown_stock import says_sold_out
+from pricing.following.product_pages.shown_terms import find_price_with_tax
 from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 
+MAX_AMOUNTS = 8
+MAX_LABEL_WORDS = 4  # more are a sentence about something else
+MAX_HEADINGS = 50
+MAX_LINES_TO_PRICE = 150  # further than with markup, since a person looks at the result
+LINES_TO_LINK = 3  # from the name of a listed product to its price
+LISTED_PRODUCTS = 3  # so many in a row make a list
+_TITLE_PARTS = re.compile(r"\s[|–—•:»-]+\s")
 _OTHER_PRICE = re.compile(
     r"[0-9]|ship|deliver|total|cart|basket|sav|unit|tax|vat|net|used|member|min|max|filter|relat|recomm|similar|sell",
     re.IGNORECASE,
@@ -23,23 +40,136 @@ _OTHER_PRICE = re.compile(
 _BESIDE = "a *, aside *, nav *, footer *"
 
 
-def read_unmarked(page: LexborHTMLParser, shown: ShownPrices) -> list[Node]:
-    """Returns a product without a name, or nothing. Only the button for the cart tells that it is in stock."""
+class ShownAmount(NamedTuple):
+    price: ShownPrice
+    place: Place
+
+
+def find_heading(page: LexborHTMLParser, shown: ShownPrices) -> str:
+    """Returns the product's name, or "". The main heading may be the shop's name, and the title may have both."""
+    title = page.css_first("head title")
+    parts = [words_of(part) for part in _TITLE_PARTS.split(_text(title))] if title else []
+    title_words = frozenset[str]().union(*parts)
+    main = [text for each in page.css("h1")[:MAX_HEADINGS] if (text := _text(each)) and not _is_logo(each)]
+    if main and not words_of(main[0]) <= title_words:
+        return main[0]
+    lines = (line for line in shown.lines if not line.looks(Looks.LINK | Looks.MARGIN | Looks.HIDDEN))
+    others = [line for line in lines if words_of(line.text) in filter(None, parts)]
+    headings = [line.text for line in others if line.looks(Looks.HEADING)]
+    names = [*main[:1], *headings] or [line.text for line in others]
+    return clean_text(max(names, key=lambda name: len(words_of(name)), default=""))
+
+
+def _is_logo(heading: LexborNode) -> bool:
+    around = [each for each in (heading, heading.parent) if each is not None]
+    return any("logo" in f"{attribute(each, 'id')} {attribute(each, 'class')}".lower() for each in around)
+
+
+def _text(element: LexborNode) -> str:
+    return clean_text(element.text(separator=" "))
+
+
+def find_text_area(shown: ShownPrices, name: str, other_products: Collection[str]) -> ProductArea:
+    """Ends the area at the name of another product that the markup describes."""
+    area = find_area(shown, name, max_lines_to_price=MAX_LINES_TO_PRICE)
+    names = set(filter(None, map(words_of, other_products)))
+    below_heading = list(area.lines.items())[1:]
+    end = next((number for number, line in below_heading if words_of(line.text) in names), len(shown.lines))
+    lines = {number: line for number, line in area.lines.items() if number < end}
+    amounts = [
+        replace(price, kind=AmountKind.PRICE, caption=clean_text(lines[price.line_number].text))
+        if is_only_list_price(price, area)
+        else price
+        for price in area.amounts
+        if price.line_number in lines
+    ]
+    return ProductArea(lines, amounts)
+
+
+def find_refusal(
+    product: PageProduct,
+    shown: ShownPrices,
+    area: ProductArea,
+    amounts: list[ShownAmount],
+    other_products: Collection[str],
+) -> str:
+    """Returns why none of the amounts can be watched, or ""."""
+    has_product = product.is_marked_up or any(amount.place.has_id for amount in amounts)
+    if not has_product and (_lists_products(shown, area) or (len(other_products) > 1 and not amounts)):
+        return labels.SEVERAL_PRODUCTS
+    if amounts:
+        return "" if any(amount.place.role == "price" for amount in amounts) else labels.ONLY_RANGE
+    if says_sold_out(shown, area):
+        return labels.SOLD_OUT_WITHOUT_PRICE
+    if any(price.kind is AmountKind.FORMER and price.currencies for price in area.amounts):
+        return labels.ONLY_LIST_PRICE
+    if not (has_product or area.lines) and any(price.currencies for price in shown.all):
+        return labels.NO_PRODUCT
+    return labels.NO_PRICE
+
+
+def _lists_products(shown: ShownPrices, area: ProductArea) -> bool:
+    """Returns whether the first prices each come with a link of their own, as in a category."""
+    prices = (price for price in shown.all if price.currencies and price.kind is AmountKind.PRICE)
+    priced = dict.fromkeys(price.line_number for price in prices if price.line_number in area.lines)
+    names = set()
+    for number in list(priced)[:LISTED_PRODUCTS]:
+        lines = [area.lines[near] for near in range(number - LINES_TO_LINK, number + 1) if near in area.lines]
+        names.add(" ".join(line.text for line in lines if line.looks(Looks.LINK)))
+    return len(names - {""}) == LISTED_PRODUCTS
+
+
+def find_price_by_id(page: LexborHTMLParser, shown: ShownPrices) -> ShownPrice | None:
+    """Returns the price in elements with IDs such as `product-price`, if they agree.
+
+    An ID is unique on a page, so lists of products use classes or numbered IDs.
+    """
     if not (page.css("h1") and any(map(_adds_to_cart, page.css("button, input")))):
-        return []
+        return None
     beside = {each.mem_id for each in page.css(_BESIDE)}
-    prices = {}
+    prices: dict[Decimal, ShownPrice] = {}
     for element in page.css('[id*="price" i]'):
         if element.mem_id not in beside and not _OTHER_PRICE.search(attribute(element, "id")):
             text = clean_text(element.text())
             number = NUMBER.search(text)
             is_alone = number and len(text) - len(number[0]) <= len("USD ")
-            if number and is_alone and currencies_around(number) and shown.current(amount_of(number)):
-                prices[amount_of(number)] = text
-    return [{"offers": {"price": text}} for text in prices.values()] if len(prices) == 1 else []
+            if number and is_alone and currencies_around(number):
+                signed = [price for price in shown.current(amount_of(number)) if price.currencies]
+                prices |= {price.amount: price for price in signed[:1]}
+    return next(iter(prices.values())) if len(prices) == 1 else None
 
 
 def _adds_to_cart(control: LexborNode) -> bool:
     names = " ".join(attribute(control, each) for each in ("id", "name", "class"))
     is_usable = "disabled" not in control.attrs and attribute(control, "type") != "hidden"
     return is_usable and bool(ADD_TO_CART.search(names))
+
+
+def list_amounts(shown: ShownPrices, area: ProductArea, by_id: ShownPrice | None) -> list[ShownAmount]:
+    """Returns each amount once. Leaves out what the page calls a former price, a saving or a charge."""
+    id_amount = by_id.amount if by_id else None
+    prices = [(price, area) for price in area.prices]
+    if by_id and all(price.amount != id_amount for price in area.prices):
+        prices.append((by_id, whole_page(shown)))
+    heading = min(area.lines, default=0)
+    ranked = []
+    for price, around in prices:
+        if 0 < price.amount <= LARGEST_NATIVE_PRICE:
+            place = find_place(price, around, heading=heading, has_id=price.amount == id_amount)
+            ranked.append((_rank(price, place, around), ShownAmount(price, place)))
+    amounts: dict[Decimal, ShownAmount] = {}
+    for _, amount in sorted(ranked, key=lambda each: each[0]):
+        amounts.setdefault(amount.price.amount, amount)
+    return list(amounts.values())[:MAX_AMOUNTS]
+
+
+def _rank(price: ShownPrice, place: Place, area: ProductArea) -> tuple[bool, ...]:
+    """Of amounts with the same rank, the first on the page is the likeliest."""
+    return (
+        place.role == "former",
+        not place.has_id,
+        place.has_condition,
+        not price.caption or len(place.label.split()) > MAX_LABEL_WORDS,
+        find_price_with_tax(price, area) is not None,
+        bool(price.looks & Looks.CHOICE),
+    )

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Self
 
 from pricing import labels
-from pricing.fetching.client import MAX_CRAWL_DELAY, DisallowedError, Download, FetchError, fetch
+from pricing.fetching.client import MAX_CRAWL_DELAY, DisallowedError, Download, FetchError, OversizedError, fetch
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.product_pages.combinations import join_combinations
 from pricing.following.product_pages.product import PageProduct, UnreadablePageError
@@ -79,17 +79,21 @@ class ProductDownloader(Downloader):
         if (host_name(page.url), market_of(page.url)) != (host_name(url), market_of(url)):
             return None
         try:
-            return read(page)
+            product: PageProduct | None = read(page)
         except UnreadablePageError as error:
-            return error.product if error.product and error.product.is_marked_up else None
+            product = error.product
+        return product if product and product.is_marked_up else None
 
     def _download(self, url: str, etag: str) -> Download:
-        return fetch(
-            url,
-            accept="text/html",
-            max_bytes=MAX_BYTES,
-            etag=etag,
-            obeys_robots=True,
-            priority=True,
-            max_crawl_delay=self._max_crawl_delay,
-        )
+        try:
+            return fetch(
+                url,
+                accept="text/html",
+                max_bytes=MAX_BYTES,
+                etag=etag,
+                obeys_robots=True,
+                priority=True,
+                max_crawl_delay=self._max_crawl_delay,
+            )
+        except OversizedError as error:
+            raise FetchError(labels.PAGE_TOO_COMPLEX) from error

@@ -200,12 +200,8 @@ class Visits:
 
 
 def _read_marked_up(download: Download) -> PageProduct:
-    """Nobody confirms these prices, so one from the page's text alone does not count. Raises UnreadablePageError."""
-    content_type = download.headers.get("Content-Type", "")
-    product = read_product(download.body or b"", content_type=content_type, url=download.url)
-    if not product.is_marked_up:
-        raise UnreadablePageError(labels.NO_PRODUCT, product)
-    return product
+    """Nobody confirms these prices, so only markup counts. Raises UnreadablePageError."""
+    return read_product(download.body or b"", content_type=download.headers.get("Content-Type", ""), url=download.url)
 
 
 def _is_final(error: PageError) -> bool:
