@@ -48,6 +48,7 @@ PAGES = [
     At("alert-add", "/alerts/add?url=https://shop.example/bottle"),
     At("alert-adding", "/alerts/add/{one_bottle}"),
     At("alert-adding", "/alerts/add/{two_bottles}"),
+    At("alert-adding", "/alerts/add/{no_markup}"),
     At("alert-activate", "/alerts/activate/{pending}", STRANGER),
     At("alert-activate", "/alerts/activate/{pending}"),
     At("block-mailbox", "/unsubscribe/mailbox/{mailbox}", STRANGER),

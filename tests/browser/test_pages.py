@@ -98,6 +98,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
         "pending": a_visitors_alert(site),
         "one_bottle": a_pasted_page(site, dana, markup.offer()),
         "two_bottles": a_pasted_page(site, dana, markup.offer(name="75cl"), markup.offer("330.00", name="Magnum")),
+        "no_markup": a_pasted_page(site, dana),
         "unsubscribe": make_token(UnsubscribeRequest(Scope.ALERT, dana, met, stamp="")),
         "mailbox": mailboxes.SIGNER.sign(mailboxes.hash_mailbox("nora@winecellar.example")),
     }
@@ -133,9 +134,10 @@ def a_waiting_photo(site: Site, user_id: int) -> int:
 
 
 def a_pasted_page(site: Site, user: int, *offers: Any) -> int:
-    """A page that has been read, and waits to be confirmed."""
+    """A page that has been read, and waits to be confirmed. Without offers, it has no markup."""
     url = f"https://shop.example/figeac-{len(offers)}"
-    reading = Reading(url, extract_product(markup.page(markup.product(*offers)).encode(), "", url))
+    html = markup.page(markup.product(*offers)) if offers else markup.page(body="<p>£48.00<p>£99.00<p>6 or more £43.00")
+    reading = Reading(url, extract_product(html.encode(), "", url, may_read_text=True))
     source = site.ask(
         "INSERT INTO pricing_pricesource (address, kind, url, format, product, checked_at)"
         " VALUES (%s, 'page', '', '', %s, now()) RETURNING id",

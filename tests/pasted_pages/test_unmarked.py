@@ -177,7 +177,7 @@ def test_a_confirmed_amount_is_watched_in_private_and_lapses_in_doubt(site):
     trust()
     assert next_day() == []
 
-    shows("<p>Gift box USD 99")
+    shows("<p>Decanter USD 99")
     assert next_day() == []
     assert AnyOffer.objects.get().lapsed_at
     assert labels.AMOUNT_IN_DOUBT in text_of(client.get(alert_page))
