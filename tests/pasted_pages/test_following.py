@@ -283,7 +283,7 @@ def test_a_page_that_cannot_be_read_is_a_message(client, site, settings):
     with other_site() as other:
         settings.ALLOWED_PRIVATE_SERVERS += [other.host]
         reasons = {
-            site.shows("/", page().encode()): "find a product on this page",
+            site.shows("/", page().encode()): labels.NO_PRICE,
             site.url("/none"): "The page was not found (HTTP 404).",
             site.shows("/closed", status=403): "(HTTP 403). Some shops don’t allow price checks. Paste this wine’s",
             site.shows("/binary", bytes(range(256)) * 99): "find a product on this page",
