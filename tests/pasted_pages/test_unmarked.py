@@ -87,6 +87,7 @@ def test_a_followed_shop_gets_no_price_from_the_text():
         ("<title>Quay Wines</title><p>Corkscrews for €5", labels.NO_PRODUCT),
         (shop_page("<p>€30.00 – €48.00"), labels.ONLY_RANGE),
         (page(body="<p>Out of stock"), labels.SOLD_OUT_WITHOUT_PRICE),
+        (page(heading="Quay Wines", body='<p><a href="/red">Red wines</a>'), labels.NO_PRODUCT),
         (shop_page("<p>From €30.00"), labels.ONLY_RANGE),
         (shop_page("<p><s>€48.00</s>"), labels.ONLY_LIST_PRICE),
         (page(body="".join(f'<p><a href="/{n}">Cuvée {n}</a><p>€{n}0' for n in "234")), labels.SEVERAL_PRODUCTS),

@@ -105,7 +105,13 @@ def find_refusal(
         return labels.ONLY_LIST_PRICE
     if not (has_product or area.lines) and any(price.currencies for price in shown.all):
         return labels.NO_PRODUCT
-    return labels.NO_PRICE
+    return labels.NO_PRODUCT if not has_product and _has_only_links(area) else labels.NO_PRICE
+
+
+def _has_only_links(area: ProductArea) -> bool:
+    """Returns whether the heading is that of a home page or a menu."""
+    below_heading = [line for line in area.lines.values() if not line.looks(Looks.TITLE | Looks.HEADING)]
+    return bool(below_heading) and all(line.looks(Looks.LINK) for line in below_heading)
 
 
 def _lists_products(shown: ShownPrices, area: ProductArea) -> bool:
