@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 from pricing.following.product_pages.conditions import MAX_LINES_APART
-from pricing.following.product_pages.product import PageProduct, Place, Variant
+from pricing.following.product_pages.product import AmountPlace, PageProduct, Variant
 
 MAX_SHIFT = 5  # lines by which badges and notes may move a price
 
@@ -66,11 +66,11 @@ def _is_same_price(before: PageProduct, pinned: Variant, product: PageProduct, f
     return _looks_the_same(old, new) and not _may_be_rival(before, pinned, product, found)
 
 
-def _place_of(product: PageProduct, variant: Variant) -> Place:
+def _place_of(product: PageProduct, variant: Variant) -> AmountPlace:
     return product.places[product.variants.index(variant)]
 
 
-def _label_of(place: Place) -> str:
+def _label_of(place: AmountPlace) -> str:
     return place.label or place.label_above
 
 
@@ -80,7 +80,7 @@ def _find_by_label(product: PageProduct, label: str) -> Variant | None:
     return same[0] if label and len(same) == 1 else None
 
 
-def _looks_the_same(old: Place, new: Place) -> bool:
+def _looks_the_same(old: AmountPlace, new: AmountPlace) -> bool:
     """A sale brings words and lines of its own, and takes them away again."""
     shift = abs(new.lines_down - old.lines_down)
     if old.is_reduced != new.is_reduced:

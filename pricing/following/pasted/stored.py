@@ -8,7 +8,7 @@ from typing import Any
 
 from pricing.following.pasted.bottles import PageBottle
 from pricing.following.pasted.pins import Pin, Reading
-from pricing.following.product_pages.product import PageProduct, Place, Variant
+from pricing.following.product_pages.product import AmountPlace, PageProduct, Variant
 from pricing.names.details import Vintage
 
 Json = dict[str, Any]
@@ -42,7 +42,7 @@ def load_reading(stored: Json) -> Reading:
     selected = product["selected"] and _load_variant(product["selected"])
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
     beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
-    beside["places"] = tuple(Place(**place) for place in stored.get("places", ()))
+    beside["places"] = tuple(AmountPlace(**place) for place in stored.get("places", ()))
     return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 

@@ -13,7 +13,7 @@ from pricing.following.product_pages.captions import remove_known_words, shown_p
 from pricing.following.product_pages.conditions import has_condition, is_other_size
 from pricing.following.product_pages.document import clean_text
 from pricing.following.product_pages.lines import Looks
-from pricing.following.product_pages.product import Place
+from pricing.following.product_pages.product import AmountPlace
 from pricing.following.product_pages.product_area import ProductArea
 from pricing.following.product_pages.reductions import PERCENTAGE, are_adjacent, is_reduced
 from pricing.following.product_pages.shown import MAX_LINE_LENGTH, AmountKind, ShownPrice
@@ -26,12 +26,12 @@ MAX_LABEL_LENGTH = 40
 _TO = re.compile(rf"\s*(?:{SIGN_IN_TEXT})?\s*(?:[-–—]|to|bis|à)\s*(?:{SIGN_IN_TEXT})?\s*", re.IGNORECASE)
 
 
-def find_place(price: ShownPrice, area: ProductArea, *, heading: int, has_id: bool) -> Place:
+def find_place(price: ShownPrice, area: ProductArea, *, heading: int, has_id: bool) -> AmountPlace:
     """`heading` is the number of the line with the product's name."""
     words = without_amount(price.caption, price.amount) if price.caption else area.lines[price.line_number].text
     label, above = _read_label(words), _line_above(price, area)
     text = price.caption or area.lines[price.line_number].text
-    return Place(
+    return AmountPlace(
         text=clean_text(text if label or len(above) > MAX_LABEL_LENGTH else f"{above} {text}")[:MAX_LINE_LENGTH],
         label=label,
         label_above=_read_label(above),

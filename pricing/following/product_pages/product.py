@@ -56,7 +56,7 @@ class Variant:
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class AmountPlace:
     """Where and how a page without markup shows an amount."""
 
     text: str  # for the user to recognise it by
@@ -82,4 +82,4 @@ class PageProduct:
     canonical_url: str | None = ""  # as the page names it. None in a stored reading that has not looked for it
     tags: str = ""  # see origins/tags.py
     other_combinations: tuple[Variant, ...] = ()  # without prices, which are on the pages at their links
-    places: tuple[Place, ...] = ()  # without markup: one for each variant. An old stored reading has none
+    places: tuple[AmountPlace, ...] = ()  # without markup: one for each variant. An old stored reading has none

@@ -19,7 +19,7 @@ from pricing.following.product_pages.document import attribute, clean_text, word
 from pricing.following.product_pages.lines import ADD_TO_CART, Looks
 from pricing.following.product_pages.marked_up import is_only_list_price
 from pricing.following.product_pages.places import find_place
-from pricing.following.product_pages.product import PageProduct, Place
+from pricing.following.product_pages.product import AmountPlace, PageProduct
 from pricing.following.product_pages.product_area import ProductArea, find_area, whole_page
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_stock import says_sold_out
@@ -42,7 +42,7 @@ _BESIDE = "a *, aside *, nav *, footer *"
 
 class ShownAmount(NamedTuple):
     price: ShownPrice
-    place: Place
+    place: AmountPlace
 
 
 def find_heading(page: LexborHTMLParser, shown: ShownPrices) -> str:
@@ -169,7 +169,7 @@ def list_amounts(shown: ShownPrices, area: ProductArea, by_id: ShownPrice | None
     return list(amounts.values())[:MAX_AMOUNTS]
 
 
-def _rank(price: ShownPrice, place: Place, area: ProductArea) -> tuple[bool, ...]:
+def _rank(price: ShownPrice, place: AmountPlace, area: ProductArea) -> tuple[bool, ...]:
     """Of amounts with the same rank, the first on the page is the likeliest."""
     return (
         place.role == "former",
