@@ -8,7 +8,7 @@ from typing import Any
 
 from pricing.following.pasted.bottles import PageBottle
 from pricing.following.pasted.pins import Pin, Reading
-from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.product import AmountPlace, PageProduct, Variant
 from pricing.names.details import Vintage
 
 Json = dict[str, Any]
@@ -24,10 +24,10 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
 
 
 def _move_beside_product(reading: Json) -> None:
-    """Moves the canonical address, the tags and the shop's name to where the stored form has them."""
-    for name in ("tags", "shop_name"):
-        if text := reading["product"].pop(name):
-            reading[name] = text
+    """Moves the canonical address and the newer fields to where the stored form has them."""
+    for name in ("tags", "shop_name", "places"):
+        if value := reading["product"].pop(name):
+            reading[name] = value
     if (url := reading["product"].pop("canonical_url")) is not None:
         reading["canonical_url"] = url
 
@@ -43,6 +43,7 @@ def load_reading(stored: Json) -> Reading:
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
     beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
     beside["shop_name"] = stored.get("shop_name", "")
+    beside["places"] = tuple(AmountPlace(**place) for place in stored.get("places", ()))
     return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 
