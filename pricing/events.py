@@ -42,6 +42,7 @@ CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a
 # On the events of an offer that lapses, and of its return: when we ended it, by our clock.
 LAPSE_ATTRIBUTE = "lapsed"
 AFTER_LAPSE_ATTRIBUTE = "after_lapse"  # on the event of a lapsed offer that turns out to be sold out
+RETURN_ATTRIBUTE = "returned"  # on the events of an offer that had sold out, and returns at another price
 SEVERAL_ATTRIBUTE = "one_of_several"  # on the events of offers that a merchant has changed together
 SENT_WINE_ATTRIBUTE = "sent_wine_id"  # on a price that a merchant sent under the ID of a merged wine
 

@@ -57,7 +57,7 @@ class WinePrices:
     """A wine's offers in stock, cheapest first, and its observed prices in a period.
 
     `merchant_names` includes merchants that have withdrawn their offers. `price_of` gives an observed price in the
-    shopper's currency, or None if it does not count for them.
+    shopper's currency, or None if it does not count for them. `all_offers` includes those that have ended.
     """
 
     shopper: Shopper
@@ -67,6 +67,7 @@ class WinePrices:
     price_of: Callable[[ObservedPrice], Decimal | None]
     since: datetime
     until: datetime
+    all_offers: WineOffers
     lapsed: CurrentOffer | None = None
 
     @property
@@ -131,6 +132,7 @@ def read_prices(wine_id: str, offers: WineOffers, shopper: Shopper, *, since: da
         price_of=offers.price_for(shopper, wine_id),
         since=since,
         until=now,
+        all_offers=offers,
         lapsed=offers.last_lapsed(wine_id),
     )
 

@@ -14,7 +14,7 @@ TIME_PATTERN = (
 _TIME = re.compile(TIME_PATTERN.removesuffix("$") + r"\Z")
 
 WEEK = timedelta(days=7)
-ALWAYS, NEVER = datetime.min.replace(tzinfo=UTC), datetime.max.replace(tzinfo=UTC)  # before and after all other times
+ALWAYS = datetime.min.replace(tzinfo=UTC)  # before all other times
 
 
 def parse_time(text: str) -> datetime:

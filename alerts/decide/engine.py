@@ -19,7 +19,7 @@ from alerts.decide.first_matches import create_first_matches
 from alerts.decide.inputs import RepeatRules, WineMemory
 from alerts.decide.loading import drop_decided, load_market, load_past
 from alerts.decide.looks import Look, Occasion
-from alerts.decide.market import Market
+from alerts.decide.market import WineMarket
 from alerts.decide.memories import MemoryWriter, delete_other_matches
 from alerts.decide.store import DecisionWriter, NewNotification
 from alerts.decide.watches import Watch, load_watches
@@ -45,7 +45,7 @@ def decide_on_alerts(
     return notifications
 
 
-def _decide_on_chunk(alerts: Sequence[LockedAlert], wines: AlertWines, market: Market) -> list[NewNotification]:
+def _decide_on_chunk(alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket) -> list[NewNotification]:
     decisions, memories, rules = DecisionWriter(market), MemoryWriter(market.now), load_repeat_rules()
     _prepare_matches(alerts, wines, market, memories)
     watches = load_watches(alerts, wines, market)
@@ -61,7 +61,9 @@ def _decide_on_chunk(alerts: Sequence[LockedAlert], wines: AlertWines, market: M
     return notifications
 
 
-def _prepare_matches(alerts: Sequence[LockedAlert], wines: AlertWines, market: Market, memories: MemoryWriter) -> None:
+def _prepare_matches(
+    alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket, memories: MemoryWriter
+) -> None:
     """Gives alerts the matches that they lack, and takes those of wines that they no longer watch."""
     if lacking := [alert.id for alert in alerts if alert.lacks_matches]:
         create_first_matches(lacking, market)
@@ -74,7 +76,7 @@ def _prepare_matches(alerts: Sequence[LockedAlert], wines: AlertWines, market: M
     memories.sum_up(watched)
 
 
-def _best_price(watch: Watch, market: Market) -> Decimal:
+def _best_price(watch: Watch, market: WineMarket) -> Decimal:
     best = market.describe(watch.viewpoint).best
     return best.price if best else Decimal("Infinity")
 

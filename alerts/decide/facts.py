@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from alerts.decide.inputs import OfferNow
-from alerts.decide.market import Market, Viewpoint
+from alerts.decide.market import Viewpoint, WineMarket
 from alerts.offer_facts import OfferFacts, original
 from pricing.listings.shop_titles import load_titles
 from pricing.money.conversion import Converted, CurrencyAmount, dump_amount
 from pricing.offers.labels import last_seen_day
 
 
-def describe_offer(market: Market, offer: OfferNow) -> OfferFacts:
+def describe_offer(market: WineMarket, offer: OfferNow) -> OfferFacts:
     stored = market.stored(offer)
     conditions, price = stored.conditions, offer.price
     return OfferFacts(
@@ -28,7 +28,7 @@ def describe_offer(market: Market, offer: OfferNow) -> OfferFacts:
     )
 
 
-def describe_for_emails(market: Market, viewpoints: Collection[Viewpoint]) -> dict[Viewpoint, OfferFacts]:
+def describe_for_emails(market: WineMarket, viewpoints: Collection[Viewpoint]) -> dict[Viewpoint, OfferFacts]:
     """Adds the shop's title, the usual price and the lowest to each best offer: 1 query. Their past must be loaded."""
     wines = {viewpoint: market.describe(viewpoint) for viewpoint in viewpoints}
     titles = load_titles({wine.best.wine_id for wine in wines.values() if wine.best})

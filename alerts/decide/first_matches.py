@@ -12,12 +12,12 @@ from django.db.models import F
 
 from alerts.cover.offers import AlertOffers
 from alerts.decide.inputs import WineMemory
-from alerts.decide.market import Market
+from alerts.decide.market import WineMarket
 from alerts.decide.memories import MatchKey, MemoryWriter
 from alerts.models import Alert, AlertMatch, Notification
 
 
-def create_first_matches(alert_ids: Collection[int], market: Market) -> None:
+def create_first_matches(alert_ids: Collection[int], market: WineMarket) -> None:
     """Does it again until a price has come, since an upgrade may still be giving the wines their families."""
     alerts = Alert.objects.in_bulk(alert_ids)
     offers = AlertOffers(alerts.values())

@@ -8,7 +8,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 
 from alerts.decide.looks import Look, OfferEvent, read_offer_event
-from alerts.decide.market import Market, StoredOffer, Viewpoint
+from alerts.decide.market import StoredOffer, Viewpoint, WineMarket
 from jobs.errors import PermanentError
 from jobs.lib.database import by_index, pipelined, run
 from jobs.queue.message_log import find_messages
@@ -45,7 +45,7 @@ def drop_decided(looks: Sequence[Look]) -> list[Look]:
     return [look for look in looks if look.event_id not in decided_ids]
 
 
-def load_market(wine_ids: Iterable[str], looks: Sequence[Look] = (), *, now: datetime) -> Market:
+def load_market(wine_ids: Iterable[str], looks: Sequence[Look] = (), *, now: datetime) -> WineMarket:
     """Loads the offers of these wines: 1 query."""
     with pipelined(), by_index():
         rows = run(OFFERS, {"wines": list(wine_ids)})
@@ -54,10 +54,10 @@ def load_market(wine_ids: Iterable[str], looks: Sequence[Look] = (), *, now: dat
         conditions = OfferConditions(**dict(zip(CONDITIONS, values, strict=False)))
         amount, currency, *state = values[len(CONDITIONS) :]
         offers[wine_id].append(StoredOffer(wine_id, conditions, CurrencyAmount(amount, currency), *state))
-    return Market(dict(offers), looks, converter=latest_converter(), find_rates=find_rates, now=now)
+    return WineMarket(dict(offers), looks, converter=latest_converter(), find_rates=find_rates, now=now)
 
 
-def load_past(market: Market, viewpoints: Collection[Viewpoint]) -> None:
+def load_past(market: WineMarket, viewpoints: Collection[Viewpoint]) -> None:
     """Adds the history of these wines, and the event that has set each best price: at most 2 queries."""
     if not viewpoints:
         return
@@ -69,7 +69,7 @@ def load_past(market: Market, viewpoints: Collection[Viewpoint]) -> None:
     market.add_past({wine_id: histories.get(wine_id, ()) for wine_id in wine_ids}, _load_events(event_ids))
 
 
-def _period_of_low(market: Market, viewpoint: Viewpoint) -> timedelta:
+def _period_of_low(market: WineMarket, viewpoint: Viewpoint) -> timedelta:
     best = market.describe(viewpoint).best
     if best is None or viewpoint.low_days is None:
         return timedelta(0)

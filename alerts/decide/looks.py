@@ -15,6 +15,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.events import (
     AVAILABILITY_TYPES,
     CORRECTION_ATTRIBUTE,
+    RETURN_ATTRIBUTE,
     WINE_CORRECTED,
     WINE_INDEXED,
     WINE_REINDEXED,
@@ -104,11 +105,12 @@ def read_offer_event(message: Message) -> OfferEvent:
     """Raises PermanentError for an invalid message."""
     event = (AvailabilityChanged if message.type in AVAILABILITY_TYPES else PriceChanged).parse(message)
     price_event_id, price, old_price = event.event_id, None, None
+    is_return = RETURN_ATTRIBUTE in message.attributes
     if isinstance(event, PriceChanged):
         price = _stated(event.new_price_usd, event.native_price, event.native_currency)
         old_price = _stated(event.old_price_usd, event.old_native_price, event.old_native_currency)
     elif event.offered:
-        price_event_id = event.price_event_id or event.event_id
+        price_event_id, is_return = event.price_event_id or event.event_id, True
         price = _stated(event.price_usd, event.native_price, event.native_currency)
     lapsed_at = lapse_time(message.attributes) if price else None
     return OfferEvent(
@@ -117,7 +119,7 @@ def read_offer_event(message: Message) -> OfferEvent:
         key=OfferKey(event.merchant_id, event.terms),
         price=price,
         old_price=old_price,
-        is_return=lapsed_at is not None or (isinstance(event, AvailabilityChanged) and event.offered),
+        is_return=is_return or lapsed_at is not None,
         is_correction=CORRECTION_ATTRIBUTE in message.attributes,
         lapsed_at=lapsed_at,
     )

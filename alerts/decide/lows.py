@@ -10,10 +10,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import UTC, date, timedelta
 
 from alerts.decide.inputs import OfferNow, PriceOrigin
-from pricing.history.past_prices import PastPrices
+from pricing.history.past_prices import EarlierPrice, PastPrices
 from pricing.money.conversion import Converter, CurrencyAmount, original_of
 from pricing.money.rates import Rate
-from pricing.offers.price_steps import PriceStep
 from pricing.times import ALWAYS
 
 FindRates = Callable[[Iterable[tuple[str, date]]], Mapping[tuple[str, date], Rate]]
@@ -32,10 +31,10 @@ def is_new_low(
     if is_back_unchanged or offer.origin is PriceOrigin.CORRECTION:
         return False
     since = ALWAYS if days is None else offer.occurred_at - timedelta(days=days)
-    own = pasts[offer.wine_id].steps_after(since)
-    if own and (own[-1].merchant_id, own[-1].terms) == offer.key and own[-1].price == offer.price:
+    own = pasts[offer.wine_id].prices_after(since)
+    if own and own[-1].price == offer.price and (offer.lapsed_at or own[-1].at >= offer.occurred_at):
         own.pop()
-    others = [step for wine_id, past in pasts.items() if wine_id != offer.wine_id for step in past.steps_after(since)]
+    others = [step for wine_id, past in pasts.items() if wine_id != offer.wine_id for step in past.prices_after(since)]
     stated = original_of(offer.price, offer.currency)
     steps = [(step, original_of(step.price, offer.currency)) for step in (*own, *others)]
     earlier = [price for _, price in steps]
@@ -47,7 +46,7 @@ def is_new_low(
 
 
 def _is_lower_on_their_days(
-    stated: CurrencyAmount, steps: Sequence[tuple[PriceStep, CurrencyAmount]], find_rates: FindRates
+    stated: CurrencyAmount, steps: Sequence[tuple[EarlierPrice, CurrencyAmount]], find_rates: FindRates
 ) -> bool:
     foreign = [(step.at.astimezone(UTC).date(), price) for step, price in steps if price.currency != stated.currency]
     if not foreign:

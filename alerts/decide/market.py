@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
-from functools import cache
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -14,8 +13,7 @@ from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, W
 from alerts.decide.looks import Look, Occasion, OfferEvent
 from alerts.decide.lows import FindRates, is_new_low
 from pricing.history.past_prices import OfferHistory, PastPrices
-from pricing.money.conversion import Converter, CurrencyAmount, stated_price
-from pricing.offers.price_steps import ObservedPrice
+from pricing.money.conversion import Converter, CurrencyAmount
 from pricing.shopper import OfferConditions, OfferKey, Shopper
 
 
@@ -46,7 +44,7 @@ class Viewpoint(NamedTuple):
         return cls(shopper, wine_ids, terms.kind is AlertKind.LOW, terms.low_days, is_checked)
 
 
-class Market:
+class WineMarket:
     """The `offers` of some wines, by wine, and the `looks` of a batch at them. Their past is added where needed."""
 
     def __init__(
@@ -131,8 +129,7 @@ class Market:
 
     def _describe_offer(self, offer: StoredOffer, viewpoint: Viewpoint) -> OfferNow:
         key, currency = offer.conditions.key, viewpoint.shopper.currency
-        history = next((each for each in self.histories.get(offer.wine_id, ()) if each.key == key), None)
-        arrived_at = history.arrived_at if history else None
+        arrived_at = next((each.arrived_at for each in self.histories.get(offer.wine_id, ()) if each.key == key), None)
         event = self._find_event(offer, has_arrived=arrived_at is not None)
         return OfferNow(
             wine_id=offer.wine_id,
@@ -143,7 +140,7 @@ class Market:
             changed_at=offer.updated_at,
             event_id=offer.event_id,
             is_lowered=viewpoint.is_checked or any(self._lowers(look, key) for look in self._looks_at(offer)),
-            origin=self._find_origin(offer, event, history),
+            origin=self._find_origin(offer, event, has_arrived=arrived_at is not None),
             old_price=self.converter.convert(event.old_price, currency) if event and event.old_price else None,
             lapsed_at=event.lapsed_at if event else None,
             arrived_at=arrived_at,
@@ -176,7 +173,7 @@ class Market:
             return True
         return event.price.amount < self.converter.convert(event.old_price, event.price.currency)
 
-    def _find_origin(self, offer: StoredOffer, event: OfferEvent | None, history: OfferHistory | None) -> PriceOrigin:
+    def _find_origin(self, offer: StoredOffer, event: OfferEvent | None, *, has_arrived: bool) -> PriceOrigin:
         if any(look.only_finds(offer.event_id, offer.updated_at) for look in self._looks_at(offer)):
             return PriceOrigin.INDEX
         if event is None:  # it is older than the log, or the offer was loaded without one
@@ -185,8 +182,8 @@ class Market:
         if event.is_correction or event.wine_id != offer.wine_id:
             return PriceOrigin.CORRECTION
         if event.is_first_price:
-            return PriceOrigin.ARRIVAL if history and history.arrived_at else PriceOrigin.FIRST_IMPORT
-        return PriceOrigin.RETURN if event.is_return or (history and history.has_just_returned) else PriceOrigin.CHANGE
+            return PriceOrigin.ARRIVAL if has_arrived else PriceOrigin.FIRST_IMPORT
+        return PriceOrigin.RETURN if event.is_return else PriceOrigin.CHANGE
 
     def _add_past_to(self, wine: WineNow, viewpoint: Viewpoint) -> WineNow:
         best, shopper = wine.best, viewpoint.shopper
@@ -203,16 +200,8 @@ class Market:
 
     def past(self, shopper: Shopper, wine_id: str) -> PastPrices:
         """Returns the best prices of a wine whose history has been added."""
-        counted = {offer.conditions.key for offer in self.all_offers([wine_id]) if shopper.counts(offer.conditions)}
-        convert = cache(self.converter.convert)
-
-        def price_of(observed: ObservedPrice) -> Decimal | None:
-            if observed.price_usd is None:
-                return None
-            return convert(stated_price(observed), shopper.currency)
-
-        histories = [offer for offer in self.histories[wine_id] if offer.key in counted]
-        return PastPrices(histories, price_of, now=self.now)
+        offers = (offer.conditions for offer in self.all_offers([wine_id]))
+        return PastPrices(self.histories[wine_id], offers, shopper, self.converter, now=self.now)
 
     def best_price_before(self, shopper: Shopper, wine_id: str) -> Decimal | None:
         """Returns a wine's best price before the events of the batch."""

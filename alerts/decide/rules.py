@@ -33,7 +33,7 @@ class DecisionOutcome(StrEnum):
     ARMED = "armed"
 
 
-class News(StrEnum):
+class NewsKind(StrEnum):
     MET = auto()  # it has come down to the price, arrived or returned
     DROP = auto()  # from the price that the owner knows, or from the usual one
 
@@ -57,11 +57,11 @@ def decide(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetim
         return AlertDecision(_remember_unmet(alert, memory, wine, now), reason, DecisionOutcome.ARMED)
 
     news = _find_news(alert, memory, wine, offer, rules)
-    if news is not News.MET:
+    if news is not NewsKind.MET:
         memory = _remember_met(memory, offer)
     if news is None:
         return AlertDecision(memory._replace(recheck_at=None), reasons.no_news(alert, memory, wine, offer, rules))
-    if news is News.MET and _is_only_exchange_rate(alert, memory, wine, offer):
+    if news is NewsKind.MET and _is_only_exchange_rate(alert, memory, wine, offer):
         return AlertDecision(memory, reasons.ONLY_EXCHANGE_RATE)
     if _is_only_found(alert, memory, offer, news):
         noted_price = min(price for price in (offer.price, memory.known_price) if price and alert.accepts(price))
@@ -74,7 +74,9 @@ def decide(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetim
     if now < (due_at := _end_of_wait(alert, memory, offer, news, rules)):
         return AlertDecision(memory._replace(recheck_at=due_at), reasons.too_soon(alert, memory))
 
-    reason = reasons.newly_met(alert, offer) if news is News.MET else reasons.dropped(alert, memory, wine, offer, rules)
+    reason = (
+        reasons.newly_met(alert, offer) if news is NewsKind.MET else reasons.dropped(alert, memory, wine, offer, rules)
+    )
     emailed = WineMemory(is_met=True, emailed_price=offer.price, emailed_at=now, offer_id=offer.event_id)
     return AlertDecision(emailed, reason, DecisionOutcome.EMAILED, if_unsent=memory)
 
@@ -141,14 +143,14 @@ def _remember_unmet(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: d
 
 def _find_news(
     alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules
-) -> News | None:
+) -> NewsKind | None:
     if not memory.is_met and _is_newly_met(alert, memory, wine, offer, rules):
-        return News.MET
+        return NewsKind.MET
     price = _changed_price(memory, wine)
     if price is None or alert.kind is AlertKind.BACK:
         return None
     is_drop = rules.is_drop(price, memory.known_price) or _is_unheard_sale(alert, memory, wine, price, rules)
-    return News.DROP if is_drop else None
+    return NewsKind.DROP if is_drop else None
 
 
 def _changed_price(memory: WineMemory, wine: WineNow) -> Decimal | None:
@@ -171,14 +173,16 @@ def _is_newly_met(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: O
 
     assert wine.past is not None
     since = min(_heard_at(alert, memory), offer.occurred_at - INSTANT)
-    is_return = offer.origin is PriceOrigin.RETURN
-    prices_since = [step.price for step in wine.past.steps_after(since)]
-    if offer.old_price and not is_return:
+    prices_since = [past.price for past in wine.past.prices_after(since)]
+    if offer.old_price and offer.origin is PriceOrigin.CHANGE:
         prices_since.append(offer.old_price)  # the history may be seconds behind
     if not all(map(alert.accepts, prices_since)):
         return True
     absence = wine.past.longest_absence(ended_after=since)
-    return not is_return if absence is None else absence >= rules.long_absence
+    if absence is not None:
+        return absence >= rules.long_absence
+    has_returned = any(each.origin is PriceOrigin.RETURN and (each.is_lowered or each is offer) for each in wine.offers)
+    return not has_returned
 
 
 def _ends_known_lapse(alert: AlertTerms, memory: WineMemory, offer: OfferNow) -> bool:
@@ -192,8 +196,9 @@ def _ends_known_lapse(alert: AlertTerms, memory: WineMemory, offer: OfferNow) ->
 
 
 def _is_unheard_sale(alert: AlertTerms, memory: WineMemory, wine: WineNow, price: Decimal, rules: RepeatRules) -> bool:
-    usual = wine.usual_price
-    if not (alert.follows_best_price and usual and wine.past and wine.best and rules.is_drop(price, usual)):
+    if not (alert.follows_best_price and wine.best and wine.past and (usual := wine.past.before_sale)):
+        return False
+    if not rules.is_drop(price, usual):
         return False
     began_at = wine.past.last_time_above(rules.drop_level(usual)) or ALWAYS
     return min(began_at, wine.best.changed_at) > _heard_at(alert, memory)  # a shop's clock may be ahead of ours
@@ -203,7 +208,7 @@ def _is_only_exchange_rate(alert: AlertTerms, memory: WineMemory, wine: WineNow,
     return isinstance(offer.price, Converted) and not alert.accepts(_changed_price(memory, wine))
 
 
-def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: News) -> bool:
+def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: NewsKind) -> bool:
     """Returns whether the price is no news because we have merely got to know it. It swallows no news that waits."""
     if memory.recheck_at is not None:
         return False
@@ -211,12 +216,14 @@ def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news:
         case PriceOrigin.FIRST_IMPORT:
             return alert.kind is AlertKind.ANY
         case PriceOrigin.CORRECTION:
-            return alert.kind is AlertKind.ANY or news is News.DROP
+            return alert.kind is AlertKind.ANY or news is NewsKind.DROP
     return offer.origin is PriceOrigin.INDEX
 
 
-def _end_of_wait(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: News, rules: RepeatRules) -> datetime:
+def _end_of_wait(
+    alert: AlertTerms, memory: WineMemory, offer: OfferNow, news: NewsKind, rules: RepeatRules
+) -> datetime:
     is_further_drop = alert.kind is not AlertKind.BACK and rules.is_drop(offer.price, memory.known_price)
     if memory.emailed_at is None or is_further_drop:
         return ALWAYS
-    return memory.emailed_at + (rules.cooldown if news is News.MET else max(rules.cooldown, rules.between_repeats))
+    return memory.emailed_at + (rules.cooldown if news is NewsKind.MET else max(rules.cooldown, rules.between_repeats))

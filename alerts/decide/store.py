@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from alerts.decide.facts import describe_for_emails, describe_offer
 from alerts.decide.inputs import AlertKind, OfferNow, WineMemory, WineNow
 from alerts.decide.looks import Occasion
-from alerts.decide.market import Market, Viewpoint
+from alerts.decide.market import Viewpoint, WineMarket
 from alerts.decide.rules import AlertDecision, DecisionOutcome
 from alerts.decide.watches import Watch
 from alerts.offer_facts import original
@@ -77,7 +77,7 @@ class NewNotification(NamedTuple):
 class DecisionWriter:
     """Collects and writes the decisions of one chunk. Alerts with the same decision share a row in the statements."""
 
-    def __init__(self, market: Market) -> None:
+    def __init__(self, market: WineMarket) -> None:
         self._market = market
         # Each table gets rows of its own: writing and parsing their JSON is a large part of the work.
         self._decisions: SharedRows = {}

@@ -16,11 +16,12 @@ from alerts.decide import rules
 from alerts.decide.candidates import LockedAlert
 from alerts.decide.inputs import AlertKind, AlertTerms, PriceOrigin, RepeatRules, WineMemory
 from alerts.decide.looks import Look, Occasion
-from alerts.decide.market import Market, Viewpoint
+from alerts.decide.market import Viewpoint, WineMarket
 from alerts.decide.memories import NOTHING_STORED, StoredMemory, load_matches
 from alerts.decide.rules import AlertDecision
 from alerts.models import Alert, Notification
 from pricing.money.conversion import CurrencyAmount, original_of
+from pricing.times import ALWAYS
 
 
 class Watch(NamedTuple):
@@ -36,24 +37,25 @@ class Watch(NamedTuple):
     memory: WineMemory
     look: Look
 
-    def needs_past(self, market: Market) -> bool:
+    def needs_past(self, market: WineMarket) -> bool:
         wine = market.describe(self.viewpoint)
         is_correction = self.look.occasion is Occasion.CORRECTION
         return is_correction or rules.needs_past(self.terms, self.memory, wine, now=market.now)
 
-    def decide(self, market: Market, repeat_rules: RepeatRules) -> AlertDecision:
+    def decide(self, market: WineMarket, repeat_rules: RepeatRules) -> AlertDecision:
         memory = WineMemory(is_new=True) if self._knows_wrong_price(market) else self.memory
         return rules.decide(self.terms, memory, market.describe(self.viewpoint), now=market.now, rules=repeat_rules)
 
-    def _knows_wrong_price(self, market: Market) -> bool:
+    def _knows_wrong_price(self, market: WineMarket) -> bool:
         """A price that a correction has taken from the wine must not keep back the email about a right one."""
         known_price = self.memory.known_price
         if self.look.occasion is not Occasion.CORRECTION or not self.alert.has_matches or known_price is None:
             return False
-        return all(step.price > known_price for step in market.past(self.viewpoint.shopper, self.look.wine_id).steps)
+        past = market.past(self.viewpoint.shopper, self.look.wine_id)
+        return all(price > known_price for price, _ in past.prices_after(ALWAYS))
 
 
-def load_watches(alerts: Sequence[LockedAlert], wines: AlertWines, market: Market) -> list[Watch]:
+def load_watches(alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket) -> list[Watch]:
     """`wines` are those of the alerts that are not for one bottle."""
     countries = find_countries([alert.id for alert in alerts], [offer.conditions for offer in market.all_offers()])
     stated = _load_stated_prices(alerts, market)
@@ -80,7 +82,7 @@ def load_watches(alerts: Sequence[LockedAlert], wines: AlertWines, market: Marke
 
 
 def make_watch(
-    alike: Sequence[LockedAlert], wine_ids: tuple[str, ...], stored: StoredMemory, country: str, market: Market
+    alike: Sequence[LockedAlert], wine_ids: tuple[str, ...], stored: StoredMemory, country: str, market: WineMarket
 ) -> Watch | None:
     """Returns None if no look of the batch concerns these alerts."""
     alert = alike[0]
@@ -96,7 +98,7 @@ def make_watch(
     return Watch([each.id for each in alike], alert, terms, viewpoint, memory, look)
 
 
-def _find_own_look(alert: LockedAlert, market: Market) -> Look | None:
+def _find_own_look(alert: LockedAlert, market: WineMarket) -> Look | None:
     for look in market.looks_by_alert.get(alert.id, ()):
         if look.occasion is not Occasion.CHECK or alert.wine_id is None:
             return look
@@ -105,7 +107,9 @@ def _find_own_look(alert: LockedAlert, market: Market) -> Look | None:
     return None
 
 
-def _find_look_at_wines(alert: LockedAlert, viewpoint: Viewpoint, memory: WineMemory, market: Market) -> Look | None:
+def _find_look_at_wines(
+    alert: LockedAlert, viewpoint: Viewpoint, memory: WineMemory, market: WineMarket
+) -> Look | None:
     """Returns the first of the looks at its wines that concerns the alert."""
     looks, best = market.looks_for(viewpoint), market.describe(viewpoint).best
     # Its check will see these prices. But that of an alert with matches may have passed this wine already.
@@ -116,7 +120,7 @@ def _find_look_at_wines(alert: LockedAlert, viewpoint: Viewpoint, memory: WineMe
     return looks[0] if looks else None
 
 
-def _concerned_wines(alert: LockedAlert, wines: AlertWines, market: Market) -> Sequence[str]:
+def _concerned_wines(alert: LockedAlert, wines: AlertWines, market: WineMarket) -> Sequence[str]:
     wine_ids = alert.wine_ids(wines)
     if alert.id in market.looks_by_alert:
         return wine_ids
@@ -139,7 +143,7 @@ def own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> Stor
     )
 
 
-def _load_stated_prices(alerts: Sequence[LockedAlert], market: Market) -> dict[int, CurrencyAmount]:
+def _load_stated_prices(alerts: Sequence[LockedAlert], market: WineMarket) -> dict[int, CurrencyAmount]:
     """Returns the converted prices of last emails as their shops stated them. With one currency it makes no query."""
     currencies = {offer.stated.currency for offer in market.all_offers()}
     emailed = (alert for alert in alerts if alert.emailed_price and not alert.has_matches)

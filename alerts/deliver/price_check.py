@@ -326,10 +326,11 @@ class _Check:
 
     def _pass_previous_state_to(self, next_row: Notification) -> None:
         """Passes this notification's previous alert state to the next one, which assumed that this one was sent."""
-        next_row.was_fired = self.row.was_fired
+        before, own = self.row.facts, next_row.facts
+        noted = before.highest if next_row.was_fired else own.highest or before.highest
+        next_row.was_fired &= self.row.was_fired  # a rise between the two stays a reason
         next_row.previous_price, next_row.previous_at = self.row.previous_price, self.row.previous_at
-        facts = self.row.facts
-        next_row.offer = next_row.facts._replace(last_original=facts.last_original, highest=facts.highest).to_json()
+        next_row.offer = own._replace(last_original=before.last_original, highest=noted).to_json()
         self.changes.notifications[next_row.pk] = next_row
 
 

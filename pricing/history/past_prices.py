@@ -2,145 +2,191 @@
 
 The usual price is the middle one of the best prices of the last 90 days: for half of the time in stock, the wine cost
 that or less. Alerts, emails and pages all take it from here. recent_prices.py loads the history.
+
+Matching does this for thousands of prices in a batch. So they stay in plain tuples, with their times in microseconds:
+the objects of offers/price_steps.py would double its cost.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from functools import cached_property
-from operator import attrgetter
+from itertools import pairwise, repeat
+from operator import itemgetter
 from typing import NamedTuple
 
-from pricing.offers.price_steps import ObservedPrice, PriceOf, PriceStep, best_price_steps
-from pricing.shopper import OfferKey
-from pricing.times import ALWAYS, NEVER
+from pricing.money.conversion import Converter, CurrencyAmount
+from pricing.shopper import OfferConditions, OfferKey, Shopper
 
 USUAL_PERIOD = timedelta(days=90)
 SHORTEST_HISTORY = timedelta(days=14)  # in stock. With less, no price is usual
+EPOCH, MICROSECOND = datetime(1970, 1, 1, tzinfo=UTC), timedelta(microseconds=1)
+
+Change = tuple[int, Decimal | None]  # a time, and the price from then on. None: out of stock
+Period = tuple[Decimal, int, int]  # a best price, its start and its end
+TIME, PRICE = itemgetter(0), itemgetter(0)  # of a change, and of a period
 
 
-class StockChange(NamedTuple):
-    """An offer has ended or returned."""
+class PriceSeries(NamedTuple):
+    """An offer's prices in one currency, in any order. The times are microseconds since 1970."""
 
+    currency: str
+    times: Sequence[int]
+    amounts: Sequence[Decimal]
+
+
+class EndOrReturn(NamedTuple):
     at: datetime
     has_ended: bool
     is_lapse: bool = False
 
 
 class OfferHistory(NamedTuple):
-    """An offer's prices and its changes of stock, oldest first, and the offer as it is now.
+    """An offer's prices, its changes of stock in order, and the offer as it is now.
 
-    The lists may be seconds behind `current`. Of the time before the period that was loaded, they have only the last
-    price and the lowest ones. `arrived_at` is when its shop newly listed it, or None if we only got to know it.
+    The first two may be seconds behind. Of the time before the period that was loaded, they have only the last price
+    and the lowest ones. `arrived_at` is when its shop newly listed it, or None if we only got to know it.
     """
 
-    prices: Sequence[ObservedPrice]
-    stock_changes: Sequence[StockChange]
-    current: ObservedPrice
+    key: OfferKey
+    prices: Sequence[PriceSeries]
+    stock_changes: Sequence[EndOrReturn]
+    current: CurrencyAmount
+    occurred_at: datetime
     withdrawn_at: datetime | None = None
     arrived_at: datetime | None = None
 
-    @property
-    def key(self) -> OfferKey:
-        return self.current.key
-
-    @property
-    def has_just_returned(self) -> bool:
-        """Returns whether an offer in stock had ended before its current price."""
-        return any(change.has_ended or change.at == self.current.at for change in self.stock_changes[-1:])
-
-    def observations(self) -> list[ObservedPrice]:
-        """Returns its prices, sell-outs and returns. A lapse from which it has returned is no gap."""
-        observed = [*self.prices, self.current]
-        for position, change in enumerate(self.stock_changes):
+    def list_changes(self, converter: Converter, currency: str) -> list[Change]:
+        """Returns its prices, sell-outs and returns in order. A lapse from which it has returned is no gap."""
+        prices: list[Change] = []
+        for code, times, amounts in self.prices:
+            if code != currency:
+                converted = {each: converter.convert(CurrencyAmount(each, code), currency) for each in set(amounts)}
+                amounts = [converted[each] for each in amounts]  # noqa: PLW2901
+            prices += zip(times, amounts, strict=True)
+        prices.append((to_microseconds(self.occurred_at), converter.convert(self.current, currency)))
+        prices.sort(key=TIME)
+        stock: list[Change] = []
+        for change, following in pairwise([*self.stock_changes, EndOrReturn(EPOCH, has_ended=False)]):
+            at = to_microseconds(change.at)
             if not change.has_ended:
-                observed += self._price_at(change.at)
-            elif not change.is_lapse or self._has_sold_out_after(position):
-                observed.append(self._end_at(change.at))
+                stock += [(at, price) for time, price in prices if time <= at][-1:]
+            elif not change.is_lapse or following.has_ended:
+                stock.append((at, None))
         if self.withdrawn_at:
-            observed.append(self._end_at(self.withdrawn_at))
-        return observed
+            stock.append((to_microseconds(self.withdrawn_at), None))
+        return sorted(prices + stock, key=TIME) if stock else prices
 
-    def _has_sold_out_after(self, position: int) -> bool:
-        return any(change.has_ended for change in self.stock_changes[position + 1 : position + 2])
 
-    def _price_at(self, at: datetime) -> list[ObservedPrice]:
-        earlier = [price for price in self.prices if price.at <= at]
-        return [price._replace(at=at) for price in earlier[-1:]]
+class EarlierPrice(NamedTuple):
+    """A best price, and when it began."""
 
-    def _end_at(self, at: datetime) -> ObservedPrice:
-        return ObservedPrice(at, self.current.merchant_id, None, terms=self.current.terms)
+    price: Decimal
+    at: datetime
 
 
 class PastPrices:
-    """A wine's best prices until now. `price_of` converts by today's rates, and leaves out what does not count."""
+    """A wine's best prices until now, by today's rates. Only those of its `offers` count that do so for the shopper."""
 
-    def __init__(self, offers: Iterable[OfferHistory], price_of: PriceOf, *, now: datetime) -> None:
-        self._offers = [offer for offer in offers if price_of(offer.current)]
-        self._price_of = price_of
-        self._now = now
-        observations = (observed for offer in self._offers for observed in offer.observations())
-        self.steps = best_price_steps(observations, since=ALWAYS, until=NEVER, price_of=price_of)
-
-    @cached_property
-    def _ends(self) -> list[datetime]:
-        """Returns when each step ended. The last one may last until now."""
-        next_starts = [*(step.at for step in self.steps[1:]), self._now]
-        return [step.until or start for step, start in zip(self.steps, next_starts, strict=False)]
+    def __init__(
+        self,
+        histories: Iterable[OfferHistory],
+        offers: Iterable[OfferConditions],
+        shopper: Shopper,
+        converter: Converter,
+        *,
+        now: datetime,
+    ) -> None:
+        counted = {offer.key for offer in offers if shopper.counts(offer)}
+        self._histories = [history for history in histories if history.key in counted]
+        self._changes = [history.list_changes(converter, shopper.currency) for history in self._histories]
+        self._now = to_microseconds(now)
+        self._periods = _list_periods(self._changes, self._now)
 
     @cached_property
     def usual(self) -> Decimal | None:
         """Returns None if the wine was in stock for too short a time."""
-        first = self._now - USUAL_PERIOD
-        unseen = self._first_prices_of_found_offers(after=first)
-        periods = []
-        for step, end in zip(self.steps, self._ends, strict=True):
-            if end > first:
-                price = step.price
-                for found_at, first_price in unseen:
-                    price = min(price, first_price) if step.at < found_at else price
-                periods.append((price, end - max(step.at, first)))
-        return _middle_price(periods)
+        return _find_middle_price(self._periods, since=self._now - USUAL_PERIOD // MICROSECOND)
 
-    def _first_prices_of_found_offers(self, *, after: datetime) -> list[tuple[datetime, Decimal]]:
-        """A shop that we have only begun to read may have had its first price all along. So it reduces no wine."""
-        found = (offer for offer in self._offers if not offer.arrived_at and not offer.withdrawn_at)
-        firsts = (offer.prices[0] if offer.prices else offer.current for offer in found)
-        return [(first.at, price) for first in firsts if first.at > after and (price := self._price_of(first))]
+    @cached_property
+    def before_sale(self) -> Decimal | None:
+        """Returns the price that a sale has to be below: the usual one, unless we have only begun to read a shop.
+
+        That shop may have had its first price all along, and so reduces no wine.
+        """
+        periods, since = self._periods, self._now - USUAL_PERIOD // MICROSECOND
+        for history, changes in zip(self._histories, self._changes, strict=True):
+            found_at, first = changes[0]
+            if first and not (history.arrived_at or history.withdrawn_at) and found_at > max(since, periods[0][1]):
+                periods = [(min(price, first) if at < found_at else price, at, end) for price, at, end in periods]
+        return self.usual if periods is self._periods else _find_middle_price(periods, since=since)
 
     def last_time_above(self, level: Decimal) -> datetime | None:
         """Returns when the best price was last higher than this."""
-        ends = (end for step, end in zip(self.steps, self._ends, strict=True) if step.price > level)
-        return max(ends, default=None)
+        return next((_to_time(end) for price, _, end in reversed(self._periods) if price > level), None)
 
-    def steps_after(self, time: datetime) -> list[PriceStep]:
-        return [step for step, end in zip(self.steps, self._ends, strict=True) if end > time]
+    def prices_after(self, time: datetime) -> list[EarlierPrice]:
+        """Returns the best prices that still stood at that time or began later, in order."""
+        since = to_microseconds(time)
+        return [EarlierPrice(price, _to_time(at)) for price, at, end in self._periods if end > since or at >= since]
 
     def longest_absence(self, *, ended_after: datetime) -> timedelta | None:
         """Returns the longest time without stock that has ended since then, or None if there was none."""
-        pairs = zip(self.steps, self.steps[1:], strict=False)
-        absences = (back.at - last.until for last, back in pairs if last.until and back.at > ended_after)
-        return max(absences, default=None)
+        since = to_microseconds(ended_after)
+        gaps = (back - gone for (_, _, gone), (_, back, _) in pairwise(self._periods) if back > max(gone, since))
+        return max((gap * MICROSECOND for gap in gaps), default=None)
 
     @property
-    def lowest_before(self) -> PriceStep | None:
+    def lowest_before(self) -> EarlierPrice | None:
         """Returns the last time of the lowest price before the current one, unless we have hardly any history."""
-        is_in_stock = bool(self.steps) and self.steps[-1].until is None
-        earlier = self.steps[:-1] if is_in_stock else self.steps
-        if not earlier or self._now - earlier[0].at < SHORTEST_HISTORY:
+        earlier = self._periods[:-1]
+        if not earlier or self._now - earlier[0][1] < SHORTEST_HISTORY // MICROSECOND:
             return None
-        return min(reversed(earlier), key=attrgetter("price"))
+        price, at, _ = min(reversed(earlier), key=PRICE)
+        return EarlierPrice(price, _to_time(at))
 
 
-def _middle_price(periods: list[tuple[Decimal, timedelta]]) -> Decimal | None:
-    total = sum((length for _, length in periods), timedelta(0))
-    if total < SHORTEST_HISTORY:
+def _list_periods(offers: Sequence[Sequence[Change]], now: int) -> list[Period]:
+    """Returns each best price with its start and end, in order. Times without stock are left out."""
+    changes = [each for number, own in enumerate(offers) for each in zip(own, repeat(number))]
+    changes.sort(key=lambda each: each[0][0])
+    periods: list[Period] = []
+    in_stock: dict[int, Decimal] = {}
+    best, began_at = None, 0
+    for (at, price), number in changes:
+        if price is None:
+            in_stock.pop(number, None)
+        else:
+            in_stock[number] = price
+        lowest = min(in_stock.values()) if in_stock else None
+        if lowest != best:
+            if best is not None and at > began_at:
+                periods.append((best, began_at, at))
+            best, began_at = lowest, at
+    if best is not None:
+        periods.append((best, began_at, max(began_at, now)))
+    return periods
+
+
+def _find_middle_price(periods: Iterable[Period], *, since: int) -> Decimal | None:
+    lengths = [(price, end - (at if at > since else since)) for price, at, end in periods if end > since]
+    total = sum(length for _, length in lengths)
+    if total < SHORTEST_HISTORY // MICROSECOND:
         return None
-    remaining = total / 2
-    for price, length in sorted(periods):
-        remaining -= length
-        if remaining <= timedelta(0):
+    lengths.sort(key=PRICE)
+    passed = 0
+    for price, length in lengths:
+        passed += length
+        if 2 * passed >= total:
             return price
     return None
+
+
+def to_microseconds(time: datetime) -> int:
+    return (time - EPOCH) // MICROSECOND
+
+
+def _to_time(microseconds: int) -> datetime:
+    return EPOCH + microseconds * MICROSECOND

@@ -58,10 +58,10 @@ def is_reduced(price: Decimal, *, usual: Decimal) -> bool:
 
 def drop_of(best: CurrentOffer | None, past: PastPrices) -> WinePriceDrop | None:
     """Returns None unless the wine is reduced."""
-    if best is None or past.usual is None or not is_reduced(best.price, usual=past.usual):
+    if not (best and past.usual and past.before_sale and is_reduced(best.price, usual=past.before_sale)):
         return None
     last_higher_at = past.last_time_above(best.price)
-    since_then = past.steps_after(last_higher_at) if last_higher_at else []
+    since_then = past.prices_after(last_higher_at) if last_higher_at else []
     return WinePriceDrop(best, past.usual, since_then[0].at if since_then else best.current.at)
 
 
@@ -74,7 +74,7 @@ def find_drops(
         histories = load_histories(wine_ids[start : start + HISTORIES_AT_ONCE], since=now - USUAL_PERIOD)
         for wine_id, history in histories.items():
             for shopper in shoppers[wine_id]:
-                past = PastPrices(history, offers.price_for(shopper, wine_id), now=now)
+                past = PastPrices(history, offers.of(wine_id), shopper, offers.converter, now=now)
                 if drop := drop_of(offers.best(shopper, wine_id), past):
                     yield shopper, drop
 

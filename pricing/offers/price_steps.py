@@ -4,16 +4,16 @@ Each offer's last price counts until the merchant changes it or withdraws it. Th
 """
 
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
-from operator import attrgetter
-from typing import NamedTuple
 
 from pricing.shopper import OfferKey
 from pricing.terms import PLAIN
 
 
-class ObservedPrice(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class ObservedPrice:
     """The price of one offer at one time. None: the merchant withdrew the offer."""
 
     at: datetime
@@ -36,7 +36,8 @@ def in_dollars(observed: ObservedPrice) -> Decimal | None:
     return observed.price_usd
 
 
-class PriceStep(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class PriceStep:
     """The best price, with its merchant and terms, from `at` until the next step.
 
     If `until` is set, the price ended then, and there was no offer before the next step.
@@ -61,29 +62,29 @@ def best_price_steps(
     Earlier observations count from `since` on. If two observations of an offer have the same time, the later one in
     the given order counts. If two offers have the same price, the first one stays.
     """
-    current: dict[tuple[str, str], Decimal] = {}  # by merchant and terms. An OfferKey for each price is too slow
+    current: dict[OfferKey, Decimal] = {}
     steps: list[PriceStep] = []
-    for observation in sorted(observations, key=attrgetter("at")):
-        at = observation.at if observation.at > since else since
+    for observation in sorted(observations, key=lambda observation: observation.at):
         if observation.at > until:
             break
+        at = max(observation.at, since)
         if (price := price_of(observation)) is None:
-            current.pop((observation.merchant_id, observation.terms), None)
+            current.pop(observation.key, None)
         else:
-            current[observation.merchant_id, observation.terms] = price
-        lowest = min(current.values()) if current else None
+            current[observation.key] = price
+        lowest = min(current.values(), default=None)
         if steps and steps[-1].until == at:  # withdrawn and returned at the same time
-            steps[-1] = steps[-1]._replace(until=None)
+            steps[-1] = replace(steps[-1], until=None)
         last = steps[-1] if steps and steps[-1].until is None else None
-        if last and last.price == lowest and current.get((last.merchant_id, last.terms)) == lowest:
+        if last and last.price == lowest and current.get(OfferKey(last.merchant_id, last.terms)) == lowest:
             continue
         if last and last.at == at:
             steps.pop()  # replaced at the same time, so nobody could buy at this price
         if lowest is not None:
-            lowest, (merchant_id, terms) = min(zip(current.values(), current, strict=True))
-            steps.append(PriceStep(at, merchant_id, lowest, None, terms))
+            merchant_id, terms = best = min(key for key, each in current.items() if each == lowest)
+            steps.append(PriceStep(at, merchant_id, current[best], terms=terms))
         elif steps and steps[-1].until is None:
-            steps[-1] = steps[-1]._replace(until=at)
+            steps[-1] = replace(steps[-1], until=at)
     return steps
 
 

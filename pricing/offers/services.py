@@ -31,6 +31,7 @@ from pricing.events import (
     OFFER_RETURNED,
     OFFER_WITHDRAWN,
     PRICE_CHANGED,
+    RETURN_ATTRIBUTE,
     SEVERAL_ATTRIBUTE,
     AvailabilityChanged,
     PriceChanged,
@@ -276,6 +277,8 @@ class OfferChanges:
         verdict = price_rules.decide(observation, offer, hold_factor=self.hold_factor)
         if offer and offer.is_lapsed and verdict in (PriceVerdict.APPLIED, PriceVerdict.RETURNED):
             attributes = _with_lapse(attributes, offer.updated_at or self.now)
+        elif offer and offer.is_sold_out and verdict is PriceVerdict.APPLIED:
+            attributes = {**attributes, RETURN_ATTRIBUTE: "yes"}
         event_id = None
         if observation.withdrawn:
             if offer:

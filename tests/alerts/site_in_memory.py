@@ -12,18 +12,17 @@ from types import SimpleNamespace
 from alerts.decide.candidates import LockedAlert
 from alerts.decide.inputs import RepeatRules
 from alerts.decide.looks import Look, Occasion, read_look, read_offer_event
-from alerts.decide.market import Market, StoredOffer
+from alerts.decide.market import StoredOffer, WineMarket
 from alerts.decide.memories import NOTHING_STORED, StoredMemory
 from alerts.decide.watches import make_watch, own_memory
 from jobs.messages import Message, dumps
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, OFFER_WITHDRAWN
-from pricing.history.past_prices import OfferHistory, StockChange
+from pricing.history.past_prices import EndOrReturn, OfferHistory, PriceSeries, to_microseconds
 from pricing.money.conversion import Converter, CurrencyAmount, stated_price
 from pricing.money.rates import PublishedRate, Rate
-from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.services import OfferChanges
 from pricing.price_rules import PriceObservation
-from pricing.shopper import OfferConditions
+from pricing.shopper import OfferConditions, OfferKey
 from tests.alerts.reference import COOLDOWN
 
 WINE = "wn_4417"
@@ -66,10 +65,11 @@ class SiteInMemory:
             return
         self.log[message.event_id] = message
         if message.type in AVAILABILITY_TYPES:
-            change = StockChange(at, message.type == OFFER_WITHDRAWN, message.body.get("is_lapse", False))
+            change = EndOrReturn(at, message.type == OFFER_WITHDRAWN, message.body.get("is_lapse", False))
             self.stock_changes[shop].append(change)
         else:
-            self.prices[shop].append(self._current_price(shop))
+            amount, currency = stated_price(self.offers[shop])
+            self.prices[shop].append(PriceSeries(currency, [to_microseconds(at)], [amount]))
         if message.key == WINE:
             self.waiting.append(read_look(message))
 
@@ -193,7 +193,7 @@ class SiteInMemory:
         today = self.clock.now.date()
         rates = [PublishedRate(today, "EUR", Decimal(1)), PublishedRate(today, "USD", self._rate_on(today))]
         converter = Converter(lambda: rates)
-        return Market({WINE: offers}, looks, converter=converter, find_rates=self._find_rates, now=self.clock.now)
+        return WineMarket({WINE: offers}, looks, converter=converter, find_rates=self._find_rates, now=self.clock.now)
 
     def _rate_on(self, day):
         return self.rates[max((each for each in self.rates if each <= day), default=min(self.rates))]
@@ -205,15 +205,13 @@ class SiteInMemory:
     def _histories(self):
         return [
             OfferHistory(
+                OfferKey(shop, ""),
                 self.prices[shop],
                 self.stock_changes[shop],
-                self._current_price(shop),
+                stated_price(offer),
+                offer.occurred_at,
                 offer.withdrawn_at,
                 self.arrivals.get(shop),
             )
             for shop, offer in self.offers.items()
         ]
-
-    def _current_price(self, shop):
-        offer = self.offers[shop]
-        return ObservedPrice(offer.occurred_at, shop, offer.price_usd, offer.native_price, offer.native_currency)

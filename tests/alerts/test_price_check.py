@@ -9,7 +9,7 @@ from django.core import mail
 from django.core.mail import EmailMultiAlternatives
 from django.core.mail.backends import locmem
 from django.db import connection
-from django.test import Client
+from django.test import Client, override_settings
 from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
@@ -199,6 +199,17 @@ def test_several_falls_that_all_ended_return_the_alert_to_the_time_before_them(o
     assert not mail.outbox
     price_alert.refresh_from_db()
     assert (price_alert.state, price_alert.last_notified_price) == ("armed", None)
+
+
+def test_a_price_that_came_down_again_is_sent_although_it_replaces_a_further_drop() -> None:
+    alert("160.00")
+    change_price("154.00", 1)
+    with override_settings(ALERT_COOLDOWN=timedelta(0)):
+        for minutes, amount in enumerate(["140.00", "170.00", "154.00", "155.00"], start=2):
+            price(amount, minutes=minutes)
+            drain(["alert-matching"])
+        drain()
+    assert [subject[:7] for subject in subjects()] == ["$154.00", "$155.00"]
 
 
 @pytest.mark.parametrize("kind", ["threshold", "low", "back"])

@@ -10,13 +10,12 @@ from alerts.decide import reasons
 from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, RepeatRules, WineMemory, WineNow
 from alerts.decide.memories import StoredMemory
 from alerts.decide.rules import DecisionOutcome, decide
-from pricing.history.past_prices import OfferHistory, PastPrices
 from pricing.money.conversion import Converted, Converter
-from pricing.offers.price_steps import ObservedPrice, in_dollars
 from pricing.shopper import OfferKey
 from tests.alerts.histories import WINE, A, B
 from tests.alerts.reference import ExpectedAlert, OfferChange
 from tests.alerts.site_in_memory import SiteInMemory
+from tests.pricing.pasts import offer_with, past_of
 
 NOW = datetime(2026, 3, 14, 9, 12, tzinfo=UTC)
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
@@ -105,8 +104,8 @@ def wine(price, *, usual=None, **fields):
         return WineNow(**of_wine)
     price = price if isinstance(price, Decimal) else Decimal(price)
     offer = OfferNow(WINE, OfferKey(A, ""), price, "USD", NOW, NOW, "evt_2", is_lowered=True)._replace(**fields)
-    earlier = [ObservedPrice(NOW - 90 * DAY, A, Decimal(usual))] if usual else []
-    past = PastPrices([OfferHistory(earlier, [], ObservedPrice(NOW, A, price))], in_dollars, now=NOW)
+    earlier = {90: Decimal(usual)} if usual else {}
+    past = past_of(offer_with(earlier | {0: price}, now=NOW), now=NOW)
     return WineNow((offer,), past=past, **of_wine)
 
 

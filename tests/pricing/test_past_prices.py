@@ -1,40 +1,18 @@
 """A wine's usual and lowest price."""
 
-from datetime import UTC, datetime, timedelta
-from decimal import Decimal
+from datetime import timedelta
 
 import pytest
 from django.utils import timezone
 
 from jobs.testing import run_pending
-from pricing.history.past_prices import USUAL_PERIOD, OfferHistory, PastPrices, StockChange
+from pricing.history.past_prices import USUAL_PERIOD
 from pricing.history.recent_prices import load_histories
 from pricing.models import Availability
-from pricing.offers.price_steps import ObservedPrice, in_dollars
 from pricing.offers.services import withdraw_offers
 from tests.alerts.market import moment, sell, shop
 from tests.cast import wine
-
-NOW = datetime(2026, 6, 1, tzinfo=UTC)
-SOLD_OUT, LAPSED = "sold out", "lapsed"
-
-
-def offer(changes, *, at="A", has_arrived=True):
-    """`changes` are a price, SOLD_OUT or LAPSED by the number of days ago."""
-    prices, stock, withdrawn_at = [], [], None
-    for days, change in changes.items():
-        time = NOW - timedelta(days=days)
-        if change in (SOLD_OUT, LAPSED):
-            stock.append(StockChange(time, has_ended=True, is_lapse=change == LAPSED))
-        else:
-            prices.append(ObservedPrice(time, at, Decimal(change)))
-            stock += [StockChange(time, has_ended=False)] if withdrawn_at else []
-        withdrawn_at = time if change in (SOLD_OUT, LAPSED) else None
-    return OfferHistory(prices, stock, prices[-1], withdrawn_at, prices[0].at if has_arrived else None)
-
-
-def past(*offers):
-    return PastPrices(offers, in_dollars, now=NOW)
+from tests.pricing.pasts import LAPSED, NOW, SOLD_OUT, offer_with, past_of
 
 
 @pytest.mark.parametrize(
@@ -51,7 +29,7 @@ def past(*offers):
     ],
 )
 def test_the_usual_price_is_the_middle_one_of_the_days_in_stock(changes, usual):
-    assert past(offer(changes)).usual == usual
+    assert past_of(offer_with(changes)).usual == usual
 
 
 @pytest.mark.parametrize(
@@ -64,18 +42,19 @@ def test_the_usual_price_is_the_middle_one_of_the_days_in_stock(changes, usual):
     ],
 )
 def test_a_dearer_shop_stands_in_unless_the_offer_returns_from_a_lapse(changes, usual):
-    assert past(offer(changes), offer({90: 52}, at="B")).usual == usual
+    assert past_of(offer_with(changes), offer_with({90: 52}, at="B")).usual == usual
 
 
-@pytest.mark.parametrize(("has_arrived", "usual"), [(True, 52), (False, 40)])
-def test_a_shop_that_we_only_begin_to_read_reduces_no_wine(has_arrived, usual):
-    assert past(offer({90: 52}), offer({1: 40}, at="B", has_arrived=has_arrived)).usual == usual
+@pytest.mark.parametrize(("has_arrived", "before_sale"), [(True, 52), (False, 40)])
+def test_a_shop_that_we_only_begin_to_read_makes_no_sale_and_no_usual_price(has_arrived, before_sale):
+    past = past_of(offer_with({90: 52}), offer_with({1: 40}, at="B", has_arrived=has_arrived))
+    assert (past.usual, past.before_sale) == (52, before_sale)
 
 
 def test_the_lowest_price_is_an_earlier_one_and_needs_some_history():
-    lowest = past(offer({200: 38, 150: 52, 100: 38, 95: 52, 1: 30})).lowest_before
+    lowest = past_of(offer_with({200: 38, 150: 52, 100: 38, 95: 52, 1: 30})).lowest_before
     assert (lowest.price, lowest.at) == (38, NOW - timedelta(days=100))
-    assert past(offer({5: 52, 1: 30})).lowest_before is None
+    assert past_of(offer_with({5: 52, 1: 30})).lowest_before is None
 
 
 @pytest.mark.django_db
@@ -92,5 +71,5 @@ def test_the_stored_history_has_the_old_low_and_knows_a_lapse(is_marked):
     assert Availability.objects.filter(is_lapse=True).update(is_lapse=is_marked) == 1
 
     now = timezone.now()
-    stored = PastPrices(load_histories([wine().pk], since=now - USUAL_PERIOD)[wine().pk], in_dollars, now=now)
+    stored = past_of(*load_histories([wine().pk], since=now - USUAL_PERIOD)[wine().pk], now=now)
     assert (stored.usual, stored.lowest_before.price) == (40, 30)

@@ -40,8 +40,9 @@ def describe_shop_prices(
     if prices is None:
         return {"prices": None, "pictures": {}}
     steps, currency = prices.steps(), prices.shopper.currency
+    offers = prices.all_offers
     history = load_histories([wine.pk], since=prices.until - USUAL_PERIOD)[wine.pk]
-    past = PastPrices(history, prices.price_of, now=prices.until)
+    past = PastPrices(history, offers.of(wine.pk), prices.shopper, offers.converter, now=prices.until)
     on_chart = next((card for card in my_alerts if _is_on_chart(card.alert, currency)), None)
     return {
         "similar_wines": list_similar_wines(wine, ticked=form.ticked_ids if isinstance(form, AlertForm) else []),
