@@ -1,114 +1,128 @@
 """Tests the independent model of the alerts."""
 
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+
+import pytest
 
 from winecellar.demo.report.alert_model import (
     AlertModel,
-    ExpectedNotification,
-    ModelMemory,
+    AlertTimeline,
+    NotificationKey,
     PriceEvent,
-    expected_notifications,
+    RecordedNotification,
 )
 
-QUENBY, MARROWBY = "mch_082", "mch_014"
+START = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
+KNOWS_95 = {"knows_wine": True, "known_price": Decimal(95), "a": 95}
 
 
-def alert(number=1, *, target="100", merchant=None, wine="wn_1", **memory):
-    return AlertModel(number, wine, merchant, Decimal(target), ModelMemory(**memory))
+def faults(steps, *, a=120, merchant=None, **memory):
+    """Returns the faults in a run of an alert at 100. Merchant b begins at 130.
+
+    `a95` is merchant a's price, `a-` ends its offer, and `a95/case` is on special terms. At `match`, matching has
+    caught up. `a95>a96` is an email about a96 that the event a95 has caused, and `a95>` a withdrawn notification.
+    """
+    events, notifications = [], []
+    for second, step in enumerate(steps.split()):
+        at = START + timedelta(seconds=second)
+        if step == "match":
+            events = [replace(event, matched_at=min(event.matched_at, at)) for event in events]
+        elif ">" in step:
+            event_id, offer = step.split(">")
+            key = NotificationKey(1, event_id)
+            notifications.append(RecordedNotification(key, "wn_1", read_offer(offer) if offer else None, acked_at=at))
+        else:
+            offer, _, terms = step.partition("/")
+            events.append(PriceEvent(step, "wn_1", *read_offer(offer), published_at=at, terms=terms))
+    alert = AlertModel(1, "wn_1", merchant, Decimal(100), **memory)
+    prices = {("wn_1", "a"): Decimal(a), ("wn_1", "b"): Decimal(130), ("wn_2", "a"): Decimal(5)}
+    timeline = AlertTimeline(alert, prices, events, notifications, Decimal("0.05"))
+    false = [f"false {key.event_id}" for key in timeline.find_false()]
+    return false + [f"missed {key.event_id}" for key in timeline.find_missed()]
 
 
-def expected(*prices, alerts=None, before=None, superseded=()):
-    """Turns the (merchant, price) pairs into events 1, 2, 3 …, and returns the (alert, event) pairs that email."""
-    events = [
-        PriceEvent(str(n), "wn_1", merchant, price and Decimal(price)) for n, (merchant, price) in enumerate(prices, 1)
-    ]
-    offers = {("wn_1", m): Decimal(p) for m, p in (before or {QUENBY: "120", MARROWBY: "130"}).items()}
-    mails = expected_notifications(
-        alerts=alerts or [alert()],
-        prices=offers,
-        events=events,
-        further_fall=Decimal("0.25"),
-        superseded={ExpectedNotification(a, e) for a, e in superseded},
-    )
-    return [(mail.alert_id, mail.event_id) for mail in mails]
+def read_offer(text):
+    return text[0], None if text[1:] == "-" else Decimal(text[1:])
 
 
-def test_price_at_the_target_emails_and_one_above_does_not():
-    assert expected((QUENBY, "100.01")) == []
-    assert expected((QUENBY, "100.00")) == [(1, "1")]
-    assert expected((QUENBY, "99.99")) == [(1, "1")]
+@pytest.mark.parametrize(
+    "steps",
+    [
+        pytest.param("a100.01", id="above the target"),
+        pytest.param("a100 a100>a100 match a95.01", id="less than a step"),
+        pytest.param("a100 a100>a100 a95.01 a95.01>a95.01", id="a step but for rounding"),
+        pytest.param("a95 a95>a95 b90 b90>b90", id="a step at another merchant"),
+        pytest.param("a95 a95>a95 a101 match a96 a96>a96", id="down to the target again"),
+        pytest.param("a95 a120 match", id="matching skips a low price"),
+        pytest.param("a95 a95>a95 match a120 a96", id="matching skips a rise"),
+        pytest.param("a95 a95>a95 a120 a96 a96>a96", id="matching may have seen a rise"),
+        pytest.param("b140 a95 b140>a95", id="an earlier event finds the price"),
+        pytest.param("a80 match a99 a80>a99", id="repriced"),
+        pytest.param("a95 match a120 a95>", id="withdrawn"),
+        pytest.param("a95 match a80 match a95> a80>a80", id="replaced by a newer notification"),
+        pytest.param("a95 b95 a95>b95", id="equal prices"),
+        pytest.param("b- a95 a95>a95 a- match a96", id="sold out and back"),
+        pytest.param("a95 a95>a95 a- match a96", id="a dearer shop may stand in for a lapse"),
+        pytest.param("b- a95 a95>a95 a- c97 c97>c97", id="a new shop after it sold out"),
+        pytest.param("a50/case", id="special terms"),
+    ],
+)
+def test_a_correct_run_has_no_faults(steps):
+    assert faults(steps) == []
 
 
-def test_small_further_fall_does_not_email_again():
-    assert expected((QUENBY, "95"), (QUENBY, "90"), (MARROWBY, "80")) == [(1, "1")]
+@pytest.mark.parametrize(
+    ("steps", "event_id"),
+    [
+        pytest.param("a100", "a100", id="at the target"),
+        pytest.param("a95 match a120", "a95", id="matching has seen it"),
+        pytest.param("a100 a100>a100 b95", "b95", id="a further step"),
+        pytest.param("a95 a95>a95 a101 match a96", "a96", id="down to the target again"),
+        pytest.param("a95 match a80 a80>a80", "a95", id="before another email"),
+        pytest.param("a80 a99 a80>a99 a90", "a90", id="a step below the repriced email"),
+        pytest.param("a95 match a95> a120", "a95", id="withdrawn before the price changed"),
+        pytest.param("a95 match a96 a95>", "a96", id="withdrawn although it is still news"),
+    ],
+)
+def test_a_missed_email_is_found(steps, event_id):
+    assert faults(steps) == [f"missed {event_id}"]
 
 
-def test_further_step_emails_again_for_any_merchant():
-    assert expected((QUENBY, "100"), (QUENBY, "76"), (MARROWBY, "75"), (QUENBY, "60")) == [(1, "1"), (1, "3")]
-    assert expected((QUENBY, "100"), (MARROWBY, "50"), (MARROWBY, "60")) == [(1, "1"), (1, "2")]
+@pytest.mark.parametrize(
+    ("steps", "event_id"),
+    [
+        pytest.param("a101 a101>a101", "a101", id="above the target"),
+        pytest.param("a95 a95>a94", "a95", id="no such price"),
+        pytest.param("a95 a95>b95", "a95", id="another merchant's price"),
+        pytest.param("a95 b96 b96>b96", "b96", id="not the best price"),
+        pytest.param("a95 a120 a120>a95", "a120", id="an outdated price"),
+        pytest.param("a110 a110>a95 a95", "a110", id="a later price"),
+        pytest.param("a95 a95>a95 b140 b140>a95", "b140", id="repeated"),
+        pytest.param("a95 a95>a95 a91 a91>a91", "a91", id="repeated after less than a step"),
+        pytest.param("a95 a95>a95 b98 a120 a94 a94>a94", "a94", id="repeated while another merchant met the target"),
+        pytest.param("b- a95 a95>a95 a- a96 a96>a96", "a96", id="repeated after a return"),
+        pytest.param("a95 a95>a95 c94 c94>c94", "c94", id="repeated for a new shop"),
+        pytest.param("a95 a95>a95 a120 a96 a96>a96 a97 a97>a97", "a97", id="repeated after one rise"),
+    ],
+)
+def test_a_false_or_repeated_email_is_found(steps, event_id):
+    assert faults(steps) == [f"false {event_id}"]
 
 
-def test_alert_is_armed_again_after_a_price_above_the_target():
-    assert expected((QUENBY, "95"), (QUENBY, "101"), (QUENBY, "95")) == [(1, "1"), (1, "3")]
+def test_an_alert_for_one_merchant_ignores_the_others():
+    assert faults("a95", merchant="b") == []
+    assert faults("a95 b99", merchant="b") == ["missed b99"]
+    assert faults("a95 a95>a95", merchant="b") == ["false a95"]
 
 
-def test_alert_stays_disarmed_while_another_merchant_is_at_the_target():
-    assert expected((QUENBY, "95"), (MARROWBY, "98"), (QUENBY, "120"), (QUENBY, "90")) == [(1, "1")]
+def test_an_alert_continues_from_its_email_before_the_run():
+    assert faults("a94", **KNOWS_95) == []
+    assert faults("a94 a94>a94", **KNOWS_95) == ["false a94"]
+    assert faults("a90", **KNOWS_95) == ["missed a90"]
 
 
-def test_alert_is_armed_again_when_every_offer_is_above_the_target():
-    prices = [(QUENBY, "95"), (MARROWBY, "98"), (QUENBY, "120"), (MARROWBY, "120"), (QUENBY, "99")]
-    assert expected(*prices) == [(1, "1"), (1, "5")]
-
-
-def test_alert_for_one_merchant_ignores_the_others():
-    only_marrowby = [alert(merchant=MARROWBY)]
-    assert expected((QUENBY, "95"), alerts=only_marrowby) == []
-    assert expected((QUENBY, "95"), (MARROWBY, "99"), (QUENBY, "90"), alerts=only_marrowby) == [(1, "2")]
-    prices = [(MARROWBY, "99"), (QUENBY, "90"), (MARROWBY, "110"), (MARROWBY, "98")]
-    assert expected(*prices, alerts=only_marrowby) == [(1, "1"), (1, "4")], "the other's low price does not count"
-
-
-def test_alert_ignores_other_wines():
-    assert expected((QUENBY, "5"), alerts=[alert(wine="wn_2")], before={QUENBY: "120"}) == []
-
-
-def test_each_alert_has_its_own_target_and_state():
-    alerts = [alert(1, target="100"), alert(2, target="90"), alert(3, target="125", is_armed=False)]
-    assert expected((QUENBY, "95"), (QUENBY, "85"), alerts=alerts) == [(1, "1"), (2, "2")]
-
-
-def test_disarmed_alert_needs_a_rise_first():
-    prices = [(QUENBY, "94"), (QUENBY, "101"), (QUENBY, "94")]
-    assert expected(*prices, alerts=[alert(is_armed=False)], before={QUENBY: "95"}) == [(1, "3")]
-
-
-def test_first_offer_of_a_merchant_emails():
-    assert expected((MARROWBY, "90"), before={QUENBY: "120"}) == [(1, "1")]
-
-
-def test_superseded_price_is_skipped_and_the_next_one_emails():
-    prices = [(QUENBY, "95"), (QUENBY, "94")]
-    assert expected(*prices) == [(1, "1")]
-    assert expected(*prices, superseded=[(1, "1")]) == [(1, "2")]
-
-
-def test_superseded_is_ignored_without_a_newer_price():
-    assert expected((QUENBY, "95"), (MARROWBY, "94"), superseded=[(1, "1")]) == [(1, "1")]
-
-
-def test_superseded_applies_to_one_alert_only():
-    alerts = [alert(1), alert(2)]
-    prices = [(QUENBY, "95"), (QUENBY, "120")]
-    assert expected(*prices, alerts=alerts, superseded=[(1, "1")]) == [(2, "1")]
-
-
-def test_a_wine_that_sells_out_and_returns_continues():
-    prices = [(QUENBY, "95"), (QUENBY, None), (QUENBY, "94"), (QUENBY, None), (QUENBY, "70")]
-    assert expected(*prices, before={QUENBY: "120"}) == [(1, "1"), (1, "5")]
-
-
-def test_a_drop_from_the_highest_price_emails_once_the_last_email_is_a_week_old():
-    old = alert(1, is_armed=False, highest=Decimal(70))
-    recent = alert(2, is_armed=False, highest=Decimal(70), recent_price=Decimal(70))
-    assert expected((QUENBY, "100"), (QUENBY, "75"), alerts=[old, recent], before={QUENBY: "70"}) == [(1, "2")]
+def test_one_sale_is_allowed_once_the_last_email_is_a_week_old():
+    assert faults("a99 a94", sales_from=START, **KNOWS_95) == []
+    assert faults("a99 a94 a94>a94 a99.5 a93 a93>a93", sales_from=START, **KNOWS_95) == ["false a93"]

@@ -12,9 +12,8 @@ from django.db.models import F
 from alerts.models import Alert, Notification
 from jobs.testing import run_pending
 from jobs.worker.process.worker import drain
-from pricing.offers.services import record_observations
+from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
-from tests.alerts.test_availability import withdraw_offer
 from tests.cast import NOW, alert, merchant, wine
 from winecellar.demo.report import queries
 from winecellar.demo.runner.run import verify_run
@@ -22,7 +21,7 @@ from winecellar.demo.stubs.mail_store import WINE_LINK, ReceivedEmail
 
 pytestmark = pytest.mark.django_db(transaction=True)
 WORKERS = {"match": "alert-matching", "send": "notification-delivery"}
-MERCHANTS = {"a": "082", "b": "083"}
+MERCHANTS = {"a": "082", "b": "083", "c": "084"}
 
 
 class Scenario:
@@ -37,6 +36,7 @@ class Scenario:
         self.wines = [wine(), wine("2", name="Other")]
         alert("50", wine=self.wines[1])
         self.minutes = 0
+        self.matched_at = {}
         self.play("a120 b130 match")
         self.before = queries.take_snapshot()
 
@@ -45,11 +45,12 @@ class Scenario:
             self.minutes += 1
             if step in WORKERS:
                 drain([WORKERS[step]])
+                queries.note_matched_events(self.matched_at)
             elif step == "report":
                 drain(["search-index", "search-alerts"])
                 run_pending("found-wines", delayed=True)
             elif step[1:] == "-":
-                withdraw_offer(self.minutes, at=MERCHANTS[step[0]])
+                self.withdraw(MERCHANTS[step[0]])
             else:
                 self.observe(MERCHANTS[step[0]], step[1:].split(","))
         return self
@@ -59,12 +60,22 @@ class Scenario:
         seen = [PriceObservation(each.pk, Decimal(price), at) for each, price in zip(self.wines, prices, strict=False)]
         record_observations(merchant=merchant(number, f"Merchant {number}"), observations=seen, attributes={}, now=NOW)
 
+    def withdraw(self, number):
+        at = NOW + timedelta(minutes=self.minutes)
+        shop = merchant(number, f"Merchant {number}")
+        withdraw_offers(merchant=shop, wine_ids=[self.wines[0].pk], at=at, why="gone", now=NOW)
+
     def emails(self):
         self.play("match report send")
         return [receive(email) for email in mail.outbox]
 
     def verify(self, *emails):
-        return verify_run(self.before, acknowledged=[], emails=emails or self.emails())
+        return verify_run(self.before, acknowledged=[], matched_at=self.matched_at, emails=emails or self.emails())
+
+
+def sent_keys():
+    sent = Notification.objects.filter(state="sent").order_by("pk")
+    return list(sent.values_list("alert_id", "event_id"))
 
 
 def receive(email):
@@ -99,7 +110,7 @@ def test_a_justified_change_passes_and_a_lost_email_after_it_fails(steps, sent_p
     assert [row.new_price for row in Notification.objects.filter(state="sent").order_by("pk")] == sent_prices
     assert result.is_success, result
     mail.outbox.pop()
-    assert scenario.verify().missing == result.expected[-1:]
+    assert scenario.verify().missing == sent_keys()[-1:]
 
 
 @pytest.mark.slow
@@ -107,13 +118,13 @@ def test_every_wine_of_a_list_must_be_in_its_email_once():
     scenario = Scenario("90", "100").play("a85,40")
     [email] = scenario.emails()
     result = scenario.verify(email)
-    assert (result.is_success, len(result.expected), result.emails) == (True, 3, 1)
+    assert (result.is_success, len(sent_keys()), result.emails) == (True, 3, 1)
     assert scenario.verify(replace(email, wine_ids=["wn_4417"])).missing == [
-        each for each in result.expected if each.alert_id == scenario.before.alerts[-1].id
+        (alert_id, event_id) for alert_id, event_id in sent_keys() if alert_id == scenario.before.alerts[-1].id
     ]
     for extra in ("wn_2", "wn_3"):
         assert scenario.verify(replace(email, wine_ids=[*email.wine_ids, extra])).unexpected
-    assert set(scenario.verify(email, email).sent_twice) == set(result.expected)
+    assert set(scenario.verify(email, email).sent_twice) == set(sent_keys())
 
 
 @pytest.mark.slow
@@ -124,12 +135,28 @@ def test_a_list_that_is_never_reported_is_missing():
 
 
 @pytest.mark.slow
-def test_a_week_after_an_email_the_same_sale_is_expected_again():
-    scenario = Scenario("100").play("a90 match send a99 match")
+def test_only_a_week_after_an_email_the_snapshot_allows_a_sale():
+    Scenario("100").play("a90 match send")
+    snapshot = queries.take_snapshot()
+    assert snapshot.alerts[0].sales_from > snapshot.at
     Alert.objects.filter(state="fired").update(last_notified_at=F("last_notified_at") - timedelta(days=8))
-    scenario.before = queries.take_snapshot()
-    result = scenario.play("a90 match send a99 match a90").verify()
-    assert (result.is_success, result.emails) == (True, 1)
+    assert queries.take_snapshot().alerts[0].sales_from < snapshot.at
+
+
+@pytest.mark.slow
+def test_the_snapshot_knows_a_wine_that_has_sold_out_but_not_one_that_has_risen():
+    scenario = Scenario("100").play("b- a90 match send a- match")
+    assert queries.take_snapshot().alerts[0].knows_wine
+    scenario.play("a90 match a120 match")
+    assert not queries.take_snapshot().alerts[0].knows_wine
+
+
+@pytest.mark.slow
+def test_a_price_that_matching_has_seen_needs_its_email_and_a_skipped_one_does_not():
+    scenario = Scenario("100").play("a95 a120 match")
+    assert scenario.verify().is_success
+    Alert.objects.update(target=1)  # so that matching misses the price
+    assert len(scenario.play("a95 match a120").verify().missing) == 1
 
 
 @pytest.mark.slow
@@ -137,7 +164,7 @@ def test_a_shared_email_names_the_first_alert_that_is_still_met():
     scenario = Scenario("90", "100").play("a85 match a95 send")
     result = scenario.verify()
     assert result.is_success, result
-    assert [email.alert_id for email in result.expected] == [scenario.before.alerts[1].id]
+    assert [email.alert_id for email in scenario.emails()] == [scenario.before.alerts[1].id]
 
 
 @pytest.mark.slow
@@ -154,22 +181,21 @@ def test_a_shared_email_names_the_first_alert_that_is_still_met():
 )
 def test_an_unjustified_withdrawal_is_a_missing_email(steps):
     scenario = Scenario("100").play("a95 match")
-    lost = Notification.objects.get()
     Notification.objects.update(state="unwanted", withdrawn=True, settled_at=NOW)
-    assert [email.event_id for email in scenario.play(steps).verify().missing] == [lost.event_id]
+    assert [key.alert_id for key in scenario.play(steps).verify().missing] == [scenario.before.alerts[0].id]
 
 
 @pytest.mark.slow
-def test_a_repricing_to_a_price_that_never_existed_excuses_no_email():
+def test_a_repricing_to_a_price_that_never_existed_is_a_false_email():
     scenario = Scenario("100").play("a95 match a80 send")
     Notification.objects.update(new_price=Decimal(81))
-    assert len(scenario.verify().missing) == 1
+    assert scenario.verify().unexpected == sent_keys() != []
 
 
 @pytest.mark.slow
 def test_the_snapshot_ignores_withdrawn_notifications():
     Scenario("100").play("a95 match send a80 match a94 send match")
-    assert queries.take_snapshot().alerts[0].memory.recent_price == 95
+    assert queries.take_snapshot().alerts[0].known_price == 95
 
 
 @pytest.mark.slow
@@ -177,7 +203,7 @@ def test_the_snapshot_ignores_withdrawn_notifications():
 def test_any_order_of_prices_matching_and_sending_passes(seed):
     prices = [
         merchant + price
-        for merchant in MERCHANTS
+        for merchant in "ab"
         for price in ["-", "70", "80", "88", "94", "96", "100", "110", "120", "130"]
     ]
     lists = ["a80,40", "a96,60", "b88,45", "b120,55"]

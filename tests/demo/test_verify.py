@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 
 from winecellar.demo.data.market import Quote
-from winecellar.demo.report.alert_model import AlertModel, ExpectedNotification, PriceEvent
+from winecellar.demo.report.alert_model import AlertModel, NotificationKey, PriceEvent, RecordedNotification
 from winecellar.demo.report.verify import (
     RunStatistics,
     format_statistics,
@@ -20,22 +20,27 @@ from winecellar.demo.traffic import AcceptedQuote, Totals
 
 AT = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
 ALERT = AlertModel(1, "wn_1", None, Decimal(100))
-DROP = PriceEvent("evt_1", "wn_1", "mch_082", Decimal(95))
-RISE = PriceEvent("evt_2", "wn_1", "mch_082", Decimal(120))
+DROP = PriceEvent("evt_1", "wn_1", "mch_082", Decimal(95), published_at=AT, matched_at=AT)
+RISE = PriceEvent("evt_2", "wn_1", "mch_082", Decimal(120), published_at=AT + timedelta(seconds=1))
 
 
 def email(event_id="evt_1", alert_id=1, after=0.05):
-    return ReceivedEmail(AT + timedelta(seconds=after), alert_id, event_id, f"<{event_id}>", "dana@x.example", "Cheap")
+    at = AT + timedelta(seconds=after)
+    return ReceivedEmail(at, alert_id, event_id, f"<{event_id}>", "dana@x.example", "Cheap", ["wn_1"])
 
 
-def verify(*, alerts=(ALERT,), published=(DROP, RISE), emails=(), superseded=(), acknowledged=("evt_1", "evt_2")):
+def record(event_id="evt_1", alert_id=1, price=95):
+    offer = ("mch_082", Decimal(price)) if price else None
+    return RecordedNotification(NotificationKey(alert_id, event_id), "wn_1", offer, f"cmd_{alert_id}_{event_id}")
+
+
+def verify(*, alerts=(ALERT,), recorded=None, emails=(), acknowledged=("evt_1", "evt_2")):
     return verify_emails(
         alerts=alerts,
         prices={("wn_1", "mch_082"): Decimal(130)},
         acknowledged=acknowledged,
-        published=published,
-        superseded=set(superseded),
-        recorded={},
+        published=[DROP, RISE],
+        recorded=[record()] if recorded is None else recorded,
         further_fall=Decimal("0.05"),
         emails=emails,
     )
@@ -43,28 +48,39 @@ def verify(*, alerts=(ALERT,), published=(DROP, RISE), emails=(), superseded=(),
 
 def test_run_succeeds_when_every_expected_email_arrived():
     result = verify(emails=[email()])
-    assert result.is_success
-    assert result.expected == [ExpectedNotification(1, "evt_1")]
+    assert (result.is_success, result.emails) == (True, 1)
 
 
-def test_missing_email_is_reported():
-    result = verify()
-    assert result.missing == [ExpectedNotification(1, "evt_1")]
+@pytest.mark.parametrize("recorded", [[], [record()]], ids=["never decided", "lost on the way"])
+def test_missing_email_is_reported(recorded):
+    result = verify(recorded=recorded)
+    assert result.missing == [NotificationKey(1, "evt_1")]
     assert not result.is_success
 
 
-def test_superseded_price_needs_no_email():
-    assert verify(superseded=[ExpectedNotification(1, "evt_1")]).is_success
+def test_withdrawn_notification_is_counted_and_must_not_arrive():
+    result = verify(recorded=[record(price=None)])
+    assert (result.is_success, result.withdrawn) == (True, 1)
+    assert verify(recorded=[record(price=None)], emails=[email()]).unexpected == [NotificationKey(1, "evt_1")]
 
 
-def test_unexpected_and_duplicate_emails_are_reported():
-    assert verify(emails=[email(), email("evt_2")]).unexpected == [ExpectedNotification(1, "evt_2")]
-    assert verify(emails=[email(), email()]).sent_twice == [ExpectedNotification(1, "evt_1")]
+@pytest.mark.parametrize("false", [[], [record("evt_2", price=120)]], ids=["never decided", "above the target"])
+def test_false_email_is_reported(false):
+    result = verify(recorded=[record(), *false], emails=[email(), email("evt_2")])
+    assert result.unexpected == [NotificationKey(1, "evt_2")]
+    assert not result.is_success
+
+
+def test_duplicate_email_is_reported():
+    result = verify(emails=[email(), email()])
+    assert result.sent_twice == [NotificationKey(1, "evt_1")]
+    assert not result.is_success
 
 
 def test_two_emails_to_one_person_about_one_price_are_reported():
     alerts = [ALERT, AlertModel(2, "wn_1", None, Decimal(110))]
-    assert verify(alerts=alerts, emails=[email(), email(alert_id=2)]).sent_twice == [ExpectedNotification(2, "evt_1")]
+    result = verify(alerts=alerts, recorded=[record(), record(alert_id=2)], emails=[email(), email(alert_id=2)])
+    assert result.sent_twice == [NotificationKey(2, "evt_1")]
 
 
 def test_emails_of_other_alerts_and_first_checks_are_ignored():

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from decimal import Decimal
 
 from django.db.models import Count, QuerySet
 
-SUPERSEDED = ""
 from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL
-from alerts.models import Alert, Decision, Notification
+from alerts.models import Alert, Notification
 from jobs.lib.database import now
 from jobs.models import DeadLetter, Delivery, LoggedMessage, Process, ProcessedMessage
 from pricing.constants import PRICE_CURRENCY
@@ -24,14 +23,17 @@ from pricing.times import WEEK
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import MarketListing
 from winecellar.demo.report.alert_model import (
+    ALWAYS,
     NEVER,
     AlertModel,
-    ExpectedNotification,
-    ModelMemory,
+    NotificationKey,
     PriceEvent,
     Prices,
     RecordedNotification,
 )
+
+MATCHING = "alert-matching"
+RECENTLY = timedelta(seconds=10)
 
 
 @dataclass(frozen=True)
@@ -69,17 +71,7 @@ def take_snapshot() -> SiteSnapshot:
             (offer.wine_id, offer.merchant_id): None if offer.withdrawn_at else offer.price_usd
             for offer in plain_offers
         },
-        alerts=[
-            AlertModel(
-                id=alert.pk,
-                wine_id=alert.wine.pk,
-                merchant_id=alert.merchant_id,
-                target=alert.target or Decimal(0),
-                memory=_read_memory(alert, at),
-            )
-            for alert in alerts
-            if alert.wine
-        ],
+        alerts=[_read_alert(alert) for alert in alerts],
         alert_names={
             alert.pk: f"{alert.user.get_short_name()}’s alert on {alert.wine.full_name} at ${alert.target:,.2f}"
             for alert in alerts
@@ -88,14 +80,23 @@ def take_snapshot() -> SiteSnapshot:
     )
 
 
-def _read_memory(alert: Alert, at: datetime) -> ModelMemory:
-    highest = alert.last_notified_price
-    if alert.highest_price:
-        highest = latest_converter().convert(
-            CurrencyAmount(alert.highest_price, alert.highest_currency), PRICE_CURRENCY
-        )
-    is_recent = alert.last_notified_at is not None and at - alert.last_notified_at < WEEK
-    return ModelMemory(alert.state == Alert.State.ARMED, highest, alert.last_notified_price if is_recent else None)
+def _read_alert(alert: Alert) -> AlertModel:
+    assert alert.wine_id is not None
+    assert alert.target is not None
+    emailed, noted = alert.last_notified_price, None
+    if alert.highest_price:  # a best price after the last email
+        noted = latest_converter().convert(CurrencyAmount(alert.highest_price, alert.highest_currency), PRICE_CURRENCY)
+    last_price = noted or emailed
+    has_only_sold_out = last_price is not None and last_price <= alert.target
+    return AlertModel(
+        id=alert.pk,
+        wine_id=alert.wine_id,
+        merchant_id=alert.merchant_id,
+        target=alert.target,
+        knows_wine=alert.state == Alert.State.FIRED or has_only_sold_out,
+        known_price=min(filter(None, (emailed, noted)), default=None),
+        sales_from=alert.last_notified_at + WEEK if alert.last_notified_at else ALWAYS,
+    )
 
 
 def unchanged_alerts(before: SiteSnapshot) -> list[AlertModel]:
@@ -121,45 +122,44 @@ def is_alive(kind: str, *, since: datetime) -> bool:
     return Process.objects.filter(kind=kind, beat_at__gte=since).exists()
 
 
-def price_events_since(since: datetime) -> list[PriceEvent]:
+def note_matched_events(matched_at: dict[str, datetime]) -> None:
+    """Adds the events that matching has recently finished, with the time now. Call it often while prices flow."""
+    # Not `processed_at`: it is written with the claim, and matching can see prices that are published after that.
+    ledger = ProcessedMessage.objects.filter(consumer_name=MATCHING, processed_at__gte=now() - RECENTLY)
+    event_ids = set(ledger.values_list("event_id", flat=True))
+    matched_at.update(dict.fromkeys(event_ids.difference(matched_at), now()))
+
+
+def price_events_since(since: datetime, matched_at: Mapping[str, datetime]) -> list[PriceEvent]:
     """Returns the price changes, withdrawals and returns published since, in order, whoever sent them.
 
     Leaves out returns at another price, since each has a price change of its own.
     """
     types = on_any_terms(PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED)
     rows = LoggedMessage.objects.filter(published_at__gte=since, type__in=types).order_by("id")
-    return [_price_event(message) for message in rows.iterator() if "price_event_id" not in message.body]
+    return [
+        PriceEvent(
+            event_id=message.event_id,
+            wine_id=message.body["wine_id"],
+            merchant_id=message.body["merchant_id"],
+            price_usd=_read_price(message),
+            published_at=message.published_at,
+            matched_at=matched_at.get(message.event_id, NEVER),
+            terms=message.body.get("terms", ""),
+        )
+        for message in rows.iterator()
+        if "price_event_id" not in message.body
+    ]
 
 
-def _price_event(message: LoggedMessage) -> PriceEvent:
-    body, is_return = message.body, message.type.startswith(OFFER_RETURNED)
-    price = None
-    if not message.type.startswith(OFFER_WITHDRAWN):
-        price = Decimal(str(body["price_usd" if is_return else "new_price_usd"]))
-    return PriceEvent(
-        message.event_id,
-        body["wine_id"],
-        body["merchant_id"],
-        price,
-        is_return,
-        message.published_at,
-        body.get("terms", ""),
-    )
+def _read_price(message: LoggedMessage) -> Decimal | None:
+    if message.type.startswith(OFFER_WITHDRAWN):
+        return None
+    return Decimal(str(message.body["price_usd" if message.type.startswith(OFFER_RETURNED) else "new_price_usd"]))
 
 
-def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[ExpectedNotification]:
-    """Returns the (alert, event) pairs that matching skipped because a newer price had come."""
-    decisions = Decision.objects.filter(
-        alert_id__in=alert_ids,
-        decided_at__gte=since,
-        outcome=Decision.Outcome.NOT_EMAILED,
-        reason=SUPERSEDED,
-    )
-    return {ExpectedNotification(*ids) for ids in decisions.values_list("alert_id", "event_id")}
-
-
-def notifications_since(since: datetime) -> dict[ExpectedNotification, RecordedNotification]:
-    """Returns the notifications whose email commands were published since, withdrawn ones included."""
+def notifications_since(since: datetime) -> list[RecordedNotification]:
+    """Returns the notifications whose email commands were published since, in order, withdrawn ones included."""
     commands = LoggedMessage.objects.filter(published_at__gte=since, type__in=(SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL))
     ledger = ProcessedMessage.objects.filter(event_id__in=commands.values("event_id"))
     # Not `settled_at`: it is taken before the check reads the prices, so the check can see a later event.
@@ -170,15 +170,16 @@ def notifications_since(since: datetime) -> dict[ExpectedNotification, RecordedN
         for pk in (command.body["notification_id"], *command.body.get("also", ()))
     }
     merchant_ids = dict(Merchant.objects.values_list("name", "pk"))
-    return {
-        ExpectedNotification(row.alert_id, row.event_id): RecordedNotification(
+    return [
+        RecordedNotification(
+            key=NotificationKey(row.alert_id, row.event_id),
             wine_id=row.wine_id,
             offer=None if row.withdrawn else (merchant_ids.get(row.merchant_name, ""), row.new_price),
             command_id=command_ids[row.pk],
             acked_at=acks.get(command_ids[row.pk], NEVER),
         )
-        for row in Notification.objects.filter(pk__in=command_ids).select_related("alert")
-    }
+        for row in Notification.objects.filter(pk__in=command_ids).select_related("alert").order_by("pk")
+    ]
 
 
 def acked_since(since: datetime) -> dict[str, int]:

@@ -12,11 +12,11 @@ from decimal import Decimal
 from pricing.money.amounts import format_money
 from winecellar.demo.report.alert_model import (
     AlertModel,
-    ExpectedNotification,
+    AlertTimeline,
+    NotificationKey,
     PriceEvent,
     Prices,
     RecordedNotification,
-    expected_notifications,
 )
 from winecellar.demo.stubs.mail_store import ReceivedEmail
 from winecellar.demo.traffic import AcceptedQuote, Totals
@@ -26,18 +26,16 @@ AcceptedEvents = Mapping[str, tuple[AcceptedQuote, datetime]]  # event id → pr
 
 @dataclass(frozen=True)
 class VerificationResult:
-    """All lists but `expected` are empty if the run succeeded.
+    """All lists are empty if the run succeeded.
 
     `unpublished` are acknowledged event ids. `emails` counts those that were verified.
     """
 
-    expected: list[ExpectedNotification]
-    missing: list[ExpectedNotification]
-    unexpected: list[ExpectedNotification]
-    sent_twice: list[ExpectedNotification]
+    missing: list[NotificationKey]
+    unexpected: list[NotificationKey]
+    sent_twice: list[NotificationKey]
     unpublished: list[str]
     emails: int
-    superseded: int
     withdrawn: int
 
     @property
@@ -51,45 +49,36 @@ def verify_emails(
     prices: Prices,
     acknowledged: Collection[str],
     published: Sequence[PriceEvent],
-    superseded: Collection[ExpectedNotification],
-    recorded: Mapping[ExpectedNotification, RecordedNotification],
+    recorded: Sequence[RecordedNotification],
     further_fall: Decimal,
     emails: Sequence[ReceivedEmail],
 ) -> VerificationResult:
-    """Compares the emails received with those expected for `alerts`, which nobody changed during the run.
+    """Checks the notifications of `alerts`, which nobody changed during the run, and that each was received once.
 
     acknowledged  the event ids in the feed's responses
     published     every price event in order, those of other senders included
+    recorded      all notifications of the run, in order
     """
-    expected = expected_notifications(
-        alerts=alerts,
-        prices=prices,
-        events=published,
-        superseded=superseded,
-        recorded=recorded,
-        further_fall=further_fall,
-    )
-    event_ids = {event.event_id for event in published}
+    timelines = [AlertTimeline(alert, prices, published, recorded, further_fall) for alert in alerts]
+    missed = {key for timeline in timelines for key in timeline.find_missed()}
+    false = {key for timeline in timelines for key in timeline.find_false()}
+
     alert_ids = {alert.id for alert in alerts}
+    event_ids = {event.event_id for event in published}
+    sent = {record.key for record in recorded if record.offer and record.key.alert_id in alert_ids}
+    # The emails of other alerts, and of first checks before the run, are not verified.
     contents = _read_emails(emails, recorded)
-    verified = [
-        (
-            content.recipient,
-            [each for each in content.named if each.alert_id in alert_ids and each.event_id in event_ids],
-        )
-        for content in contents
-    ]
-    received = {each for _, named in verified for each in named}
-    unexpected = (received - set(expected)) | {content.first for content in contents if content.has_extra_offer}
+    named = {key for content in contents for key in content.named}
+    received = {key for key in named if key in sent or (key.alert_id in alert_ids and key.event_id in event_ids)}
+    verified = [(content.recipient, [key for key in content.named if key in received]) for content in contents]
+    with_extra_offer = {content.first for content in contents if content.has_extra_offer}
     return VerificationResult(
-        expected=expected,
-        missing=[each for each in expected if each not in received],
-        unexpected=sorted(unexpected, key=lambda each: (each.alert_id, each.event_id)),
+        missing=sorted(missed | (sent - received)),
+        unexpected=sorted(false | (received - sent) | with_extra_offer),
         sent_twice=_find_repeats(verified),
         unpublished=sorted(set(acknowledged) - event_ids),
-        emails=sum(1 for _, named in verified if named),
-        superseded=len(superseded),
-        withdrawn=sum(1 for notification in recorded.values() if notification.offer is None),
+        emails=sum(1 for _, keys in verified if keys),
+        withdrawn=sum(1 for record in recorded if record.offer is None),
     )
 
 
@@ -98,34 +87,33 @@ class _ReadEmail:
     """`has_extra_offer`: the text has a wine that it should not have, or an offer twice."""
 
     recipient: str
-    first: ExpectedNotification
-    named: list[ExpectedNotification]
+    first: NotificationKey
+    named: list[NotificationKey]
     has_extra_offer: bool = False
 
 
-def _read_emails(
-    emails: Sequence[ReceivedEmail], recorded: Mapping[ExpectedNotification, RecordedNotification]
-) -> list[_ReadEmail]:
+def _read_emails(emails: Sequence[ReceivedEmail], recorded: Sequence[RecordedNotification]) -> list[_ReadEmail]:
     """The headers name only the first notification. Those of its command count if the text has their wines."""
-    by_command: dict[str, dict[ExpectedNotification, RecordedNotification]] = defaultdict(dict)
-    for key, record in recorded.items():
+    command_ids = {record.key: record.command_id for record in recorded}
+    by_command: dict[str, list[RecordedNotification]] = defaultdict(list)
+    for record in recorded:
         if record.offer:
-            by_command[record.command_id][key] = record
+            by_command[record.command_id].append(record)
     contents = []
     for email in emails:
-        first = ExpectedNotification(email.alert_id or 0, email.event_id)
-        if first not in recorded:
+        first = NotificationKey(email.alert_id or 0, email.event_id)
+        if first not in command_ids:
             contents.append(_ReadEmail(email.to, first, [first]))
             continue
-        records = by_command[recorded[first].command_id]
-        named = [key for key, record in records.items() if record.wine_id in email.wine_ids]
-        offers = {(record.wine_id, record.offer) for record in records.values()}
+        records = by_command[command_ids[first]]
+        named = [record.key for record in records if record.wine_id in email.wine_ids]
+        offers = {(record.wine_id, record.offer) for record in records}
         extra = Counter(email.wine_ids) - Counter(wine_id for wine_id, _ in offers)
         contents.append(_ReadEmail(email.to, first, named, has_extra_offer=bool(extra)))
     return contents
 
 
-def _find_repeats(emails: Sequence[tuple[str, list[ExpectedNotification]]]) -> list[ExpectedNotification]:
+def _find_repeats(emails: Sequence[tuple[str, list[NotificationKey]]]) -> list[NotificationKey]:
     """Takes recipients and notifications. A person gets one email about an event, however many alerts it meets."""
     seen: set[tuple[str, str]] = set()
     repeats = []
@@ -227,18 +215,12 @@ def format_verdict(
         return False, problems
     count = result.emails
     verdict = f"All expected alert emails arrived ({count} of {count})." if count else "No alert emails were expected."
-    if result.superseded:
-        verdict += (
-            " Once, a newer price replaced the old one before it was checked."
-            if result.superseded == 1
-            else f" {result.superseded} times, a newer price replaced the old one before it was checked."
-        )
     if result.withdrawn:
         verdict += f" Notifications withdrawn because the price changed before sending: {result.withdrawn}."
     return True, [verdict]
 
 
-def _describe(email: ExpectedNotification, alert_names: Mapping[int, str], accepted: AcceptedEvents) -> str:
+def _describe(email: NotificationKey, alert_names: Mapping[int, str], accepted: AcceptedEvents) -> str:
     text = f"{alert_names.get(email.alert_id, 'alert')} (alert {email.alert_id}), by {email.event_id}"
     if email.event_id not in accepted:
         return text

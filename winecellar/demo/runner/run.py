@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import secrets
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 
 from django.conf import settings
 from django.db import connection
@@ -77,6 +78,7 @@ class Demo:
         self._counters = TrafficCounters()
         self._emails: list[ReceivedEmail] = []
         self._early_emails: list[ReceivedEmail] = []
+        self._matched_at: dict[str, datetime] = {}  # by event id
         self._mail_log = MailLog(process.folder / "mail.jsonl")
         self._screen: Screen | None = None
         self._traffic: TrafficGenerator | None = None
@@ -160,25 +162,30 @@ class Demo:
         self._traffic.start()
         self._check_shop_at = time.monotonic() + SECONDS_BETWEEN_CHECKS
         seconds = self._options.seconds or float("inf")
-        self._waiting.until(
-            lambda: self._check_shop(site) or self._show_news(), seconds=seconds, interval=FRAME_SECONDS
-        )
+        self._waiting.until(lambda: self._run_frame(site), seconds=seconds, interval=FRAME_SECONDS)
         self._traffic.finish()
 
-    def _check_shop(self, site: Site) -> bool:
-        """Queues a check of the followed shop when one is due. Returns False, as `_show_news` does."""
+    def _run_frame(self, site: Site) -> bool:
+        """Returns False, so that `Waiting.until` goes on."""
+        self._check_shop(site)
+        self._show_news()
+        if self._options.seconds:  # only such a run is verified
+            queries.note_matched_events(self._matched_at)
+        return False
+
+    def _check_shop(self, site: Site) -> None:
+        """Queues a check of the followed shop when one is due."""
         if time.monotonic() >= self._check_shop_at:
             self._check_shop_at += SECONDS_BETWEEN_CHECKS
             services.check_now(source=PriceSource(pk=site.shop))
-        return False
 
     def _is_drained(self) -> bool:
         """Returns whether every price has a response and no delivery is pending."""
         self._show_news()
         return self._traffic is not None and not self._traffic.is_alive() and queries.pending_deliveries() == 0
 
-    def _show_news(self) -> bool:
-        """Shows new prices and emails. Returns False, so that `Waiting.until` goes on."""
+    def _show_news(self) -> None:
+        """Shows new prices and emails."""
         new_emails = self._mail_log.read_new()
         self._emails += new_emails
         batches = self._counters.take_new_batches()
@@ -190,7 +197,6 @@ class Demo:
             prices = [line for batch in batches for line in format_batch(batch)]
             emails = [format_email(email, self._counters.accepted_at(email.event_id)) for email in ready]
             self._screen.show(prices, emails, self._counters.totals, len(self._emails))
-        return False
 
     def _report(self, before: queries.SiteSnapshot, seconds: float, pending_deliveries: int) -> int:
         """Prints the statistics and whether every expected email arrived. Returns the exit code."""
@@ -206,7 +212,7 @@ class Demo:
             dead_letters=queries.dead_letters_since(before.at),
             errors=list(self._counters.errors),
         )
-        result = verify_run(before, acknowledged=accepted, emails=self._emails)
+        result = verify_run(before, acknowledged=accepted, matched_at=self._matched_at, emails=self._emails)
         self._output.print()
         for line in verify.format_statistics(statistics):
             self._output.print(line)
@@ -233,17 +239,18 @@ class Demo:
 
 
 def verify_run(
-    before: queries.SiteSnapshot, *, acknowledged: Collection[str], emails: Sequence[ReceivedEmail]
+    before: queries.SiteSnapshot,
+    *,
+    acknowledged: Collection[str],
+    matched_at: Mapping[str, datetime],
+    emails: Sequence[ReceivedEmail],
 ) -> verify.VerificationResult:
     """Reads what happened since the snapshot and compares it with the emails received."""
-    alerts = queries.unchanged_alerts(before)
-    alert_ids = [alert.id for alert in alerts]
     return verify.verify_emails(
-        alerts=alerts,
+        alerts=queries.unchanged_alerts(before),
         prices=before.prices,
         acknowledged=acknowledged,
-        published=queries.price_events_since(before.at),
-        superseded=queries.superseded_since(before.at, alert_ids),
+        published=queries.price_events_since(before.at, matched_at),
         recorded=queries.notifications_since(before.at),
         further_fall=settings.ALERT_FURTHER_FALL,
         emails=emails,
