@@ -31,8 +31,9 @@ def is_new_low(
     if is_back_unchanged or offer.origin is PriceOrigin.CORRECTION:
         return False
     since = ALWAYS if days is None else offer.occurred_at - timedelta(days=days)
-    own = pasts[offer.wine_id].prices_after(since)
-    if own and own[-1].price == offer.price and (offer.lapsed_at or own[-1].at >= offer.occurred_at):
+    own_past = pasts[offer.wine_id]
+    own = own_past.prices_after(since)
+    if own and own[-1].price == offer.price and own[-1].at >= own_past.price_began_at(offer.key):
         own.pop()
     others = [step for wine_id, past in pasts.items() if wine_id != offer.wine_id for step in past.prices_after(since)]
     stated = original_of(offer.price, offer.currency)

@@ -137,7 +137,7 @@ def _remember_unmet(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: d
         recheck_at = now + WEEK if has_lapsed else None
     memory = memory._replace(is_met=False, offer_id="", recheck_at=recheck_at)
     if wine.best and not has_lapsed and alert.follows_best_price and alert.accepts(memory.last_price):
-        return memory._replace(noted_price=wine.best.price)
+        return memory._replace(noted_price=Decimal(wine.best.price))  # not as stated, or a rate could move it back
     return memory
 
 
@@ -175,7 +175,8 @@ def _is_newly_met(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: O
     since = min(_heard_at(alert, memory), offer.occurred_at - INSTANT)
     prices_since = [past.price for past in wine.past.prices_after(since)]
     if offer.old_price and offer.origin is PriceOrigin.CHANGE:
-        prices_since.append(offer.old_price)  # the history may be seconds behind
+        # The history may be seconds behind.
+        prices_since.append(min([offer.old_price, *(other.price for other in wine.offers[1:])]))
     if not all(map(alert.accepts, prices_since)):
         return True
     absence = wine.past.longest_absence(ended_after=since)

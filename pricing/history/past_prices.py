@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from functools import cached_property
-from itertools import pairwise, repeat
+from itertools import pairwise, repeat, takewhile
 from operator import itemgetter
 from typing import NamedTuple
 
@@ -101,9 +101,9 @@ class PastPrices:
     ) -> None:
         counted = {offer.key for offer in offers if shopper.counts(offer)}
         self._histories = [history for history in histories if history.key in counted]
-        self._changes = [history.list_changes(converter, shopper.currency) for history in self._histories]
+        self._changes = {each.key: each.list_changes(converter, shopper.currency) for each in self._histories}
         self._now = to_microseconds(now)
-        self._periods = _list_periods(self._changes, self._now)
+        self._periods = _list_periods(self._changes.values(), self._now)
 
     @cached_property
     def usual(self) -> Decimal | None:
@@ -117,8 +117,8 @@ class PastPrices:
         That shop may have had its first price all along, and so reduces no wine.
         """
         periods, since = self._periods, self._now - USUAL_PERIOD // MICROSECOND
-        for history, changes in zip(self._histories, self._changes, strict=True):
-            found_at, first = changes[0]
+        for history in self._histories:
+            found_at, first = self._changes[history.key][0]
             if first and not (history.arrived_at or history.withdrawn_at) and found_at > max(since, periods[0][1]):
                 periods = [(min(price, first) if at < found_at else price, at, end) for price, at, end in periods]
         return self.usual if periods is self._periods else _find_middle_price(periods, since=since)
@@ -126,6 +126,12 @@ class PastPrices:
     def last_time_above(self, level: Decimal) -> datetime | None:
         """Returns when the best price was last higher than this."""
         return next((_to_time(end) for price, _, end in reversed(self._periods) if price > level), None)
+
+    def price_began_at(self, key: OfferKey) -> datetime:
+        """Returns since when an offer has had its last price, through any lapses."""
+        changes = self._changes[key]
+        unchanged = takewhile(lambda change: change[1] == changes[-1][1], reversed(changes))
+        return _to_time(min(map(TIME, unchanged)))
 
     def prices_after(self, time: datetime) -> list[EarlierPrice]:
         """Returns the best prices that still stood at that time or began later, in order."""
@@ -148,7 +154,7 @@ class PastPrices:
         return EarlierPrice(price, _to_time(at))
 
 
-def _list_periods(offers: Sequence[Sequence[Change]], now: int) -> list[Period]:
+def _list_periods(offers: Iterable[Sequence[Change]], now: int) -> list[Period]:
     """Returns each best price with its start and end, in order. Times without stock are left out."""
     changes = [each for number, own in enumerate(offers) for each in zip(own, repeat(number))]
     changes.sort(key=lambda each: each[0][0])

@@ -213,6 +213,10 @@ class PriceModel(WineModel):
         since_heard = [period for period in past.periods(now) if period[1] > self.heard_at]
         if self.was_outside or any(cents and not self.is_within(cents) for _, _, cents in since_heard):
             return "crossing"
+        stand_in = self.seen.in_stock.get(past.offer.shop)
+        is_only_one = sum(self.is_within(past.cents(offer)) for offer in past.in_stock.values()) == 1
+        if stand_in and is_only_one and not self.is_within(past.cents(stand_in)):
+            return "crossing"
         if past.offer.shop not in self.seen.latest:
             return "new shop"
         gone_at = None

@@ -4,7 +4,7 @@ SQL creates a million armed alerts for a hundred thousand wines, and another hun
 It times the handler with its commit: what matching adds to a claim and its ack. CPU times include Postgres.
 Last, one price meets 2,000 alerts for its wine, and another meets 2,000 searches.
 
-`--beside CHECKOUT` compares the CPU time with another checkout, for a twentieth of the wines, with 90 daily prices each.
+`--beside CHECKOUT` compares the CPU time with another checkout, for 5,000 wines with 90 daily prices each.
 """
 
 from __future__ import annotations
@@ -50,7 +50,8 @@ FROM (SELECT 'wn_' || n FROM generate_series(1, {wines}) n UNION ALL SELECT '{ho
 INSERT INTO pricing_offer (merchant_id, wine_id, price_usd, occurred_at, event_id, seen_at)
 SELECT 'mch_1', id, 200, now() - interval '1 day', 'evt_0', now() FROM pricing_wine;
 INSERT INTO pricing_pricehistory (wine_id, merchant_id, price_usd, observed_at, event_id, late, native_currency)
-SELECT id, 'mch_1', 190 + abs(hashtext(id || day)::bigint) % 20, now() - day * interval '1 day', 'evt_' || day, false, ''
+SELECT id, 'mch_1', 190 + abs(hashtext(id || day)::bigint) % 20,
+       now() - day * interval '1 day', 'evt_' || day, false, ''
 FROM generate_series(1, {days}) day, pricing_wine ORDER BY day DESC;
 INSERT INTO accounts_user (email, name, password, is_active, is_staff, is_superuser)
 SELECT 'p' || n || '@winecellar.example', '', '!', true, false, false
