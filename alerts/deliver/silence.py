@@ -100,7 +100,7 @@ def _may_cover_only_unread() -> Q:
     """Leaves out the searches that find no such product, and the alerts for a bottle that surely have a shop."""
     has_words = Q(pk__in=RawSQL(HAS_UNREAD_WORDS, []))  # noqa: S611  (a constant)
     sold_everywhere = AnyOffer.objects.filter(wine=OuterRef("wine"), merchant__delivers_to=[])
-    may_lack_shops = Q(wine__isnull=False) & (Q(merchant__isnull=False) | ~Exists(sold_everywhere))
+    may_lack_shops = Q(wine__isnull=False) & (Q(merchant__isnull=False) | ~Q(Exists(sold_everywhere)))
     return Q(silence_emailed_at=None) & (has_words | may_lack_shops)
 
 

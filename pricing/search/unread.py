@@ -118,7 +118,7 @@ def find_unread(
     if not (search.alternatives or in_region):
         return []
     values = {
-        "words": " & ".join(filter(None, (search.query(), in_region, vintage and f"'{vintage}'"))),
+        "words": " & ".join(filter(None, (search.query(), in_region, f"'{vintage}'" if vintage else ""))),
         "colour": colour,
         "shop": shopper.shop,
         "merchant": shopper.merchant_id,
