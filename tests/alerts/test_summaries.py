@@ -291,4 +291,4 @@ def test_a_summary_says_why_an_alert_without_a_price_reports_a_wine() -> None:
         generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
     drain()
     (summary,) = mail.outbox
-    assert "25% below its usual price" in summary.body
+    assert "25% below its usual price\n  Usually $200.00; this is the lowest price we’ve seen\n" in summary.body

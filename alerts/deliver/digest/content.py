@@ -45,6 +45,7 @@ class SentAlert:
     terms: str = ""
     title: str = ""  # the shop's
     reason: str = ""  # of a line without a target, such as “back in stock”
+    history: str = ""  # “usually $52.00; lowest $38.00 in March”. Both are stored in the default format
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,6 +183,7 @@ def to_json(week: Week) -> dict[str, Any]:
     # The stored form has these beside the lines and the cellar. Older summaries lack them.
     stored["fired_titles"] = [line.pop("title") for line in stored["fired"]]
     stored["fired_reasons"] = [line.pop("reason") for line in stored["fired"]]
+    stored["fired_histories"] = [line.pop("history") for line in stored["fired"]]
     if stored["cellar"]:
         stored["by_prices"] = stored["cellar"].pop("by_prices")
     return stored
@@ -206,9 +208,10 @@ def from_json(stored: dict[str, Any]) -> Week:
     entries, by_alert = lines.get("fired", []), stored.get("titles", {})  # some stored weeks have titles by alert
     titles = stored.get("fired_titles") or [by_alert.get(str(entry["alert_id"]), "") for entry in entries]
     reasons = stored.get("fired_reasons") or [""] * len(entries)
+    histories = stored.get("fired_histories") or [""] * len(entries)
     fired = [
-        load(entry) | {"title": title, "reason": reason}
-        for entry, title, reason in zip(entries, titles, reasons, strict=True)
+        load(entry) | {"title": title, "reason": reason, "history": history}
+        for entry, title, reason, history in zip(entries, titles, reasons, histories, strict=True)
     ]
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],

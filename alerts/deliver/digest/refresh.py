@@ -20,11 +20,12 @@ from alerts.deliver.digest import content
 from alerts.deliver.digest.news import CurrentNews
 from alerts.deliver.price_check import check_prices, find_met
 from alerts.deliver.same_offers import ReportedOffer, offer_of
-from alerts.labels import chosen_price, describe_shop, name_with_size
+from alerts.labels import chosen_price, describe_shop, name_with_size, price_history
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import find_drops, is_reduced
 from pricing.money.conversion import original_of
 from pricing.offers.selectors import CurrentOffer
+from pricing.regions.formats import written_for
 from pricing.shopper import Shopper
 from pricing.times import ALWAYS
 
@@ -76,6 +77,8 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
 
 def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAlert:
     """Without a target, the line gives the reason, unless that is about another price than today's."""
+    with written_for(""):
+        history = price_history(row)
     return content.SentAlert(
         alert_id=row.alert_id,
         name=name_with_size(row.wine),
@@ -86,6 +89,7 @@ def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAler
         terms=row.facts.terms_label,
         title=row.facts.title,
         reason=row.reason if row.target is None and row.new_price == decided_price else "",
+        history=history,
     )
 
 
