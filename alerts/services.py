@@ -258,7 +258,7 @@ def recheck_held_back(*, now: datetime) -> int:
     """Checks alerts whose own row has news that was held back, at most ALERT_WAKE_CHUNK. Returns their number."""
     not_snoozed = Q(snoozed_until__isnull=True) | Q(snoozed_until__lte=now)
     states = [Alert.State.ARMED, Alert.State.FIRED]
-    return _recheck(Alert.live.filter(not_snoozed, recheck_at__lte=now, state__in=states))
+    return _recheck(Alert.live.filter(not_snoozed, snoozed_until_rise=False, recheck_at__lte=now, state__in=states))
 
 
 def recheck_outdated_searches() -> int:

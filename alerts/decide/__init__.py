@@ -3,7 +3,7 @@
 engine       takes a batch through the modules below
 looks        reads from each message which wine or alert to look at
 loading      loads the offers of these wines, and the past of those that may be news
-market       describes a wine by the offers that count for an alert; lows says whether its price is a new low
+market       describes a wine by the offers that count for an alert, with their `origins` and `lows`
 candidates   finds and locks the alerts
 watches      pairs them with their wines and with what they remember; first_matches fills a gap in that
 rules        the rule (pure), with its `inputs` and its `reasons`

@@ -8,7 +8,8 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 
 from alerts.decide.looks import Look, OfferEvent, read_offer_event
-from alerts.decide.market import StoredOffer, Viewpoint, WineMarket
+from alerts.decide.market import Viewpoint, WineMarket
+from alerts.decide.origins import StoredOffer
 from jobs.errors import PermanentError
 from jobs.lib.database import by_index, pipelined, run
 from jobs.queue.message_log import find_messages

@@ -9,25 +9,13 @@ from decimal import Decimal
 from itertools import takewhile
 from typing import NamedTuple
 
-from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, PriceOrigin, WineNow
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, WineNow
 from alerts.decide.looks import Look, Occasion, OfferEvent
 from alerts.decide.lows import FindRates, is_new_low
+from alerts.decide.origins import StoredOffer, find_event, find_origin, is_lowered_by
 from pricing.history.past_prices import OfferHistory, PastPrices
-from pricing.money.conversion import Converter, CurrencyAmount
-from pricing.shopper import OfferConditions, OfferKey, Shopper
-
-
-class StoredOffer(NamedTuple):
-    """An offer as it is in the database. `updated_at` is when we learnt of its last change."""
-
-    wine_id: str
-    conditions: OfferConditions
-    stated: CurrencyAmount
-    occurred_at: datetime
-    updated_at: datetime
-    event_id: str
-    withdrawn_at: datetime | None = None
-    is_lapsed: bool = False
+from pricing.money.conversion import Converter
+from pricing.shopper import OfferKey, Shopper
 
 
 class Viewpoint(NamedTuple):
@@ -81,6 +69,7 @@ class WineMarket:
         self._described.clear()
 
     def _add_price_event(self, event: OfferEvent | None) -> None:
+        """Joins the two events of a return at another price."""
         if event is not None and event.price is not None:
             first = self.price_events.get(event.price_event_id, event)
             self.price_events[event.price_event_id] = first._replace(is_return=event.is_return)
@@ -130,7 +119,8 @@ class WineMarket:
     def _describe_offer(self, offer: StoredOffer, viewpoint: Viewpoint) -> OfferNow:
         key, currency = offer.conditions.key, viewpoint.shopper.currency
         arrived_at = next((each.arrived_at for each in self.histories.get(offer.wine_id, ()) if each.key == key), None)
-        event = self._find_event(offer, has_arrived=arrived_at is not None)
+        looks = self.looks_by_wine.get(offer.wine_id, ())
+        event = find_event(offer, looks, self.price_events, has_arrived=arrived_at is not None)
         return OfferNow(
             wine_id=offer.wine_id,
             key=key,
@@ -139,51 +129,12 @@ class WineMarket:
             occurred_at=offer.occurred_at,
             changed_at=offer.updated_at,
             event_id=offer.event_id,
-            is_lowered=viewpoint.is_checked or any(self._lowers(look, key) for look in self._looks_at(offer)),
-            origin=self._find_origin(offer, event, has_arrived=arrived_at is not None),
+            is_lowered=viewpoint.is_checked or any(is_lowered_by(look, offer, self.converter) for look in looks),
+            origin=find_origin(offer, looks, event, has_arrived=arrived_at is not None),
             old_price=self.converter.convert(event.old_price, currency) if event and event.old_price else None,
             lapsed_at=event.lapsed_at if event else None,
             arrived_at=arrived_at,
         )
-
-    def _find_event(self, offer: StoredOffer, *, has_arrived: bool) -> OfferEvent | None:
-        """Returns the event of its price. If the batch has put it on sale at another price, that is the news."""
-        own = self.price_events.get(offer.event_id)
-        for look in self._looks_at(offer):
-            event = look.offer and self.price_events.get(look.offer.price_event_id)
-            if event is None or event is own or event.key != offer.conditions.key:
-                continue
-            if event.is_return:
-                return event._replace(old_price=event.old_price or event.price)
-            if event.is_first_price and has_arrived:
-                return event
-        return own
-
-    def _looks_at(self, offer: StoredOffer) -> Sequence[Look]:
-        return self.looks_by_wine.get(offer.wine_id, ())
-
-    def _lowers(self, look: Look, key: OfferKey) -> bool:
-        """After a correction, and to a search that finds the wine only now, every price is new."""
-        event = look.offer
-        if event is None:
-            return True
-        if event.key != key or event.price is None:
-            return False
-        if event.is_return or event.old_price is None:
-            return True
-        return event.price.amount < self.converter.convert(event.old_price, event.price.currency)
-
-    def _find_origin(self, offer: StoredOffer, event: OfferEvent | None, *, has_arrived: bool) -> PriceOrigin:
-        if any(look.only_finds(offer.event_id, offer.updated_at) for look in self._looks_at(offer)):
-            return PriceOrigin.INDEX
-        if event is None:  # it is older than the log, or the offer was loaded without one
-            is_corrected = any(look.occasion is Occasion.CORRECTION for look in self._looks_at(offer))
-            return PriceOrigin.CORRECTION if is_corrected else PriceOrigin.CHANGE
-        if event.is_correction or event.wine_id != offer.wine_id:
-            return PriceOrigin.CORRECTION
-        if event.is_first_price:
-            return PriceOrigin.ARRIVAL if has_arrived else PriceOrigin.FIRST_IMPORT
-        return PriceOrigin.RETURN if event.is_return else PriceOrigin.CHANGE
 
     def _add_past_to(self, wine: WineNow, viewpoint: Viewpoint) -> WineNow:
         best, shopper = wine.best, viewpoint.shopper

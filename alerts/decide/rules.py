@@ -74,9 +74,10 @@ def decide(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetim
     if now < (due_at := _end_of_wait(alert, memory, offer, news, rules)):
         return AlertDecision(memory._replace(recheck_at=due_at), reasons.too_soon(alert, memory))
 
-    reason = (
-        reasons.newly_met(alert, offer) if news is NewsKind.MET else reasons.dropped(alert, memory, wine, offer, rules)
-    )
+    if news is NewsKind.MET:
+        reason = reasons.newly_met(alert, offer)
+    else:
+        reason = reasons.dropped(alert, memory, wine, offer, rules)
     emailed = WineMemory(is_met=True, emailed_price=offer.price, emailed_at=now, offer_id=offer.event_id)
     return AlertDecision(emailed, reason, DecisionOutcome.EMAILED, if_unsent=memory)
 

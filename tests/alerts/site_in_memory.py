@@ -12,8 +12,9 @@ from types import SimpleNamespace
 from alerts.decide.candidates import LockedAlert
 from alerts.decide.inputs import RepeatRules
 from alerts.decide.looks import Look, Occasion, read_look, read_offer_event
-from alerts.decide.market import StoredOffer, WineMarket
+from alerts.decide.market import WineMarket
 from alerts.decide.memories import NOTHING_STORED, StoredMemory
+from alerts.decide.origins import StoredOffer
 from alerts.decide.watches import make_watch, own_memory
 from jobs.messages import Message, dumps
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, OFFER_WITHDRAWN

@@ -276,6 +276,13 @@ def test_a_return_during_the_cooldown_is_emailed_when_that_ends_if_the_wine_is_s
     assert list_decisions(one)[-1] == ("mailed", "back in stock")
 
 
+def test_a_drop_that_waits_stays_unsent_while_the_alert_is_snoozed_until_a_rise() -> None:
+    one = alert("160.00", state="fired", snoozed_until_rise=True, recheck_at=timezone.now())
+    scheduled_jobs.end_snoozes(make_run())
+    one.refresh_from_db()
+    assert (one.state, one.snoozed_until_rise) == ("fired", True)
+
+
 @pytest.mark.slow
 def test_a_return_during_the_cooldown_is_not_emailed_if_the_wine_has_sold_out_again(settings: Any) -> None:
     settings.ALERT_COOLDOWN = timedelta(hours=6)
