@@ -52,7 +52,7 @@ HAS_MATCHES = """(
 # The columns are the fields of LockedAlert.
 LOCK = f"""
 SELECT alert.id, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
-       CASE WHEN target IS NULL THEN created_at END,
+       CASE WHEN target IS NULL OR created_at >= %(created_since)s THEN created_at END,
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
        {HAS_MATCHES}, {HAS_MATCHES} AND wine_id IS NOT NULL AND last_notified_at IS NOT NULL
@@ -138,15 +138,16 @@ def find_alerts(wine_ids: Collection[str], *, named: Iterable[int]) -> list[int]
     return [alert_id for (alert_id,) in fetch_tuples(FIND, values)]
 
 
-def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[LockedAlert]]:
+def lock_alerts(ids: Sequence[int], *, now: datetime, created_since: datetime | None) -> Iterator[list[LockedAlert]]:
     """Yields chunks of locked alerts in id order. In a pipeline, the server locks the next chunk meanwhile.
 
     Skips alerts that are paused, deleted or expired, and those of people who have not confirmed their email address:
-    they are checked once it is confirmed. Those with a target lack `created_at`, so that they can be decided together.
+    they are checked once it is confirmed. Those with a target have their `created_at` only if they were
+    `created_since` a time, so that the others can be decided together.
     """
     previous = None
     for start in range(0, len(ids), CHUNK):
-        values = {"ids": sql_array(ids[start : start + CHUNK]), "now": now}
+        values = {"ids": sql_array(ids[start : start + CHUNK]), "now": now, "created_since": created_since}
         current = run(LOCK, values, keep_plan=False)
         if previous is not None:
             yield _fetch_alerts(previous)

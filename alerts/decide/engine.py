@@ -38,8 +38,9 @@ def decide_on_alerts(
     `wines` are those of the alerts that are not for one bottle.
     """
     notifications, looks = [], drop_decided(looks)
+    first_lapse = min((look.offer.lapsed_at for look in looks if look.offer and look.offer.lapsed_at), default=None)
     with pipelined():
-        for alerts in lock_alerts(alert_ids, now=now):
+        for alerts in lock_alerts(alert_ids, now=now, created_since=first_lapse):
             wine_ids = {wine_id for alert in alerts for wine_id in alert.wine_ids(wines)}
             notifications += _decide_on_chunk(alerts, wines, load_market(wine_ids, looks, now=now))
     return notifications

@@ -29,7 +29,7 @@ class AlertKind(StrEnum):
 
 
 class AlertTerms(NamedTuple):
-    """What an alert asks. `floor` is the lowest price of a search. `created_at` matters only without a target."""
+    """What an alert asks. `floor` is the lowest price of a search. `created_at` is ALWAYS where it does not matter."""
 
     kind: AlertKind
     currency: str

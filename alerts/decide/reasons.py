@@ -50,9 +50,10 @@ def dropped(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNo
     usual, known = wine.usual_price, memory.known_price
     if usual and alert.follows_best_price and rules.is_drop(offer.price, usual):
         return f"{_fall(usual, offer.price)} below its usual price"
-    assert known is not None
-    fall = _fall(known, offer.price)
-    return f"down {fall} since your last alert" if known == memory.emailed_price else f"down {fall}"
+    earlier = known if rules.is_drop(offer.price, known) else memory.last_price
+    assert earlier is not None
+    fall = _fall(earlier, offer.price)
+    return f"down {fall} since your last alert" if earlier == memory.emailed_price else f"down {fall}"
 
 
 def no_news(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNow, rules: RepeatRules) -> str:
@@ -75,6 +76,10 @@ def no_news(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: OfferNo
     if price < known:
         return f"Only {_fall(known, price)} less than {compared}"
     return f"Back in stock at {compared}" if _is_back_unchanged(offer) and price == known else f"Not below {compared}"
+
+
+def found(offer: OfferNow) -> str:
+    return CONFIRMED_AGAIN if offer.lapsed_at else ONLY_FOUND
 
 
 def too_soon(alert: AlertTerms, memory: WineMemory) -> str:

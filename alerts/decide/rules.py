@@ -65,7 +65,7 @@ def decide(alert: AlertTerms, memory: WineMemory, wine: WineNow, *, now: datetim
         return AlertDecision(memory, reasons.ONLY_EXCHANGE_RATE)
     if _is_only_found(alert, memory, offer, news):
         noted_price = min(price for price in (offer.price, memory.known_price) if price and alert.accepts(price))
-        return AlertDecision(_remember_met(memory, offer)._replace(noted_price=noted_price), reasons.ONLY_FOUND)
+        return AlertDecision(_remember_met(memory, offer)._replace(noted_price=noted_price), reasons.found(offer))
 
     if alert.snoozed_until_rise:
         return AlertDecision(memory, reasons.SNOOZED_UNTIL_RISE)
@@ -150,7 +150,9 @@ def _find_news(
     price = _changed_price(memory, wine)
     if price is None or alert.kind is AlertKind.BACK:
         return None
-    is_drop = rules.is_drop(price, memory.known_price) or _is_unheard_sale(alert, memory, wine, price, rules)
+    # Some stored drops wait with the price that they have come down from.
+    earlier = memory.last_price if memory.recheck_at and memory.is_met else memory.known_price
+    is_drop = rules.is_drop(price, earlier) or _is_unheard_sale(alert, memory, wine, price, rules)
     return NewsKind.DROP if is_drop else None
 
 
@@ -214,6 +216,8 @@ def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news:
     """Returns whether the price is no news because we have merely got to know it. It swallows no news that waits."""
     if memory.recheck_at is not None:
         return False
+    if news is NewsKind.DROP and offer.lapsed_at and offer.old_price is None:
+        return alert.created_at < offer.lapsed_at < _heard_at(alert, memory)  # the last email was about a stand-in
     match offer.origin:
         case PriceOrigin.FIRST_IMPORT:
             return alert.kind is AlertKind.ANY

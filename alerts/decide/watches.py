@@ -92,6 +92,8 @@ def make_watch(
     look = own_look or _find_look_at_wines(alert, viewpoint, memory, market)
     if look is None or (look.occasion is Occasion.COVERED and not memory.is_new):
         return None
+    if memory.is_new and terms.target and look.offer and not terms.accepts(market.describe(viewpoint).lowered_to):
+        return None  # search may only just have learnt that the wine fits, which is no news
     if terms.kind is AlertKind.BACK and look.asked_at and not (memory.is_met or memory.recheck_at):
         # What is in stock when its owner creates, changes or resumes the alert is not back.
         terms, memory = terms._replace(created_at=look.asked_at), memory._replace(is_new=True)

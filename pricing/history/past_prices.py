@@ -46,8 +46,8 @@ class EndOrReturn(NamedTuple):
 class OfferHistory(NamedTuple):
     """An offer's prices, its changes of stock in order, and the offer as it is now.
 
-    The first two may be seconds behind. Of the time before the period that was loaded, they have only the last price
-    and the lowest ones. `arrived_at` is when its shop newly listed it, or None if we only got to know it.
+    The first two may be seconds behind. Of the time before the period that was loaded, they have only the first, last
+    and lowest price. `arrived_at` is when its shop newly listed it, or None if we only got to know it.
     """
 
     key: OfferKey

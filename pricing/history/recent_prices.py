@@ -22,12 +22,15 @@ SELECT merchant_id, terms, {CURRENCY} AS currency, {AMOUNT} AS amount, observed_
 WHERE wine_id = wanted.id AND NOT late
 """  # noqa: S608  (constants)
 # A row for each offer and currency, with arrays: these are much faster to fetch than a row for each price.
-# Of the prices before the period, it has the last one and the lowest.
+# Of the prices before the period, it has the first, the last and the lowest.
 PRICES = f"""
 SELECT merchant_id, terms, currency, array_agg((date_part('epoch', observed_at) * 1e6)::bigint) AS times,
        array_agg(amount) AS amounts
 FROM (
     {OWN_PRICES} AND observed_at > %(since)s
+    UNION ALL
+    (SELECT DISTINCT ON (merchant_id, terms) * FROM ({OWN_PRICES} AND observed_at <= %(since)s) older
+     ORDER BY merchant_id, terms, observed_at)
     UNION ALL
     (SELECT DISTINCT ON (merchant_id, terms) * FROM ({OWN_PRICES} AND observed_at <= %(since)s) older
      ORDER BY merchant_id, terms, observed_at DESC)

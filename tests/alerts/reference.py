@@ -33,6 +33,7 @@ class ExpectedAlert:
     shop: str = ""
     snoozed_until: datetime | None = None
     is_paused: bool = False
+    created_at: datetime | None = None
 
 
 class OfferChange(NamedTuple):
@@ -65,10 +66,14 @@ class Past:
     def __init__(self, changes: list[tuple[datetime, OfferChange]], rates: dict[date, Fraction]) -> None:
         self.rates = rates
         self.by_shop = defaultdict(list)
+        self.back_from_lapse = {}  # at the same price: when we had ended the offer
         for at, change in changes:
             own = self.by_shop[change.shop]
+            self.back_from_lapse.pop(change.shop, None)
             if change.cents and own and own[-1][1].is_lapse:
-                own.pop()  # it was on sale all along
+                lapsed_at, lapse = own.pop()  # it was on sale all along
+                if own[-1][1].cents == change.cents:
+                    self.back_from_lapse[change.shop] = lapsed_at + lapse.age
             own.append((at, change))
         self.latest = {shop: own[-1][1] for shop, own in self.by_shop.items()}
         self.in_stock = {shop: change for shop, change in self.latest.items() if change.cents}
@@ -158,6 +163,11 @@ class WineModel:
     def is_further_drop(self, cents: int, past: Past) -> bool:
         return self.known is not None and is_drop(cents, past.cents(self.known))
 
+    def replaces_stand_in(self, past: Past) -> bool:
+        """Returns whether the best offer is back unchanged from a lapse, during which we emailed another."""
+        lapsed_at = past.back_from_lapse.get(past.offer.shop)
+        return lapsed_at is not None and self.alert.created_at < lapsed_at < self.heard_at
+
     def is_within(self, cents: int | None) -> bool:
         return cents is not None and (self.alert.target is None or cents <= self.alert.target)
 
@@ -235,7 +245,7 @@ class PriceModel(WineModel):
         is_new_sale = is_drop(cents, usual) and began_at > self.heard_at
         if not (self.is_further_drop(cents, past) or is_new_sale):
             return ""
-        if not self.due_at and (past.offer.is_merged or self._is_only_found(past)):
+        if not self.due_at and (past.offer.is_merged or self._is_only_found(past) or self.replaces_stand_in(past)):
             self.known = min(self.known, past.offer, key=past.cents)
             return ""
         return "further drop" if self.is_further_drop(past.best, past) else "sale"
@@ -251,7 +261,7 @@ class LowModel(WineModel):
         if self.is_met and is_as_low:
             if not (lowered and self.is_further_drop(min(map(past.cents, lowered)), past)):
                 return ""
-            if past.offer.is_merged and not self.due_at:
+            if (past.offer.is_merged or self.replaces_stand_in(past)) and not self.due_at:
                 self.known = past.offer
                 return ""
             return "new low"
@@ -317,6 +327,7 @@ class Reference:
 
     def add(self, alert: ExpectedAlert, now: datetime) -> list[ExpectedReport]:
         """Creates an alert, or lets one begin anew whose owner has changed it."""
+        alert.created_at = alert.created_at or now
         for wine in alert.wines:
             kind = {"price": PriceModel, "low": LowModel, "back": StockModel}[alert.kind]
             model = kind(alert, self._past(wine, alert), heard_at=now)

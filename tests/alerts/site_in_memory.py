@@ -99,7 +99,7 @@ class SiteInMemory:
             id=len(self.alerts),
             kind=kind,
             currency="USD",
-            created_at=None if expected.target else self.clock.now,
+            created_at=self.clock.now,
             wine_id=WINE,
             merchant_id=expected.shop or None,
             has_matches=kind == "any" or "search" in expected.owner,

@@ -205,6 +205,7 @@ def test_a_channel_is_switched_off_after_too_many_failed_notifications(receiver:
     services.switch_on(channel=channel)
     receiver.then(answers(200))
     price("170.00", of=wine("9"), minutes=1)
+    drain()
     price("150.00", of=wine("9"), minutes=2)
     drain()
     assert ChannelDelivery.objects.latest("pk").state == "taken"

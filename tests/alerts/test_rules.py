@@ -252,7 +252,7 @@ def test_a_low_names_its_period():
         pytest.param("threshold", "armed", None, False, wine("154", origin=PriceOrigin.RETURN), NOT_EMAILED, id="gone"),
         pytest.param("threshold", "armed", 170, False, wine("158"), EMAILED, id="above the target"),
         pytest.param("threshold", "fired", 170, True, wine("158"), EMAILED, id="a crossing was held back"),
-        pytest.param("any", "fired", 200, True, wine("170", usual=200), NOT_EMAILED, id="a sale still waits"),
+        pytest.param("any", "fired", 200, True, wine("170"), NOT_EMAILED, id="a drop still waits"),
         pytest.param("any", "armed", None, True, wine("170"), EMAILED, id="an arrival was snoozed"),
         pytest.param("back", "fired", None, True, wine("154"), EMAILED, id="a return was held back"),
         pytest.param("back", "fired", None, False, wine("154"), NOT_EMAILED, id="a return was sent"),

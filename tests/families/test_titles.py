@@ -35,7 +35,9 @@ def test_emails_chats_and_summaries_have_the_title():
     [email] = emails()
     assert "Shop’s title: “CH. LESTAGE 2016”" in email.body
     assert "“CH. LESTAGE 2016”" in email.alternatives[0].content
-    assert labels.push_text(Notification.objects.get()).startswith("Shop’s title: “CH. LESTAGE 2016”\nhttp")
+    assert labels.push_text(Notification.objects.get()).startswith(
+        "No usual price yet\nShop’s title: “CH. LESTAGE 2016”\nhttp"
+    )
 
     sell("c", {"Lestage 2016": 89})
     [fired] = load_fired_alerts(Notification.objects.all(), now=timezone.now()).values()
