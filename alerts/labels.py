@@ -252,11 +252,11 @@ def notify_again(alert: Alert) -> str:
         wine = "a wine"
     elif alert.any_vintage:
         wine = "a vintage"
-    drop_or_return = f"drops another {percent}, goes on sale, or is back after a month out of stock"
+    drop_or_return = f"drops another {percent}, or is back after a month out of stock"
     if alert.kind == Alert.Kind.ANY:
-        return f"We’ll email you whenever {wine} arrives, {drop_or_return}."
+        return f"We’ll email you whenever {wine} arrives, is reduced, {drop_or_return}."
     target = "your price" if alert.percent is None else "the target"
-    return f"We’ll email you each time {wine} reaches {target}, and if it then {drop_or_return}."
+    return f"We’ll email you each time {wine} reaches {target}, and if it is then reduced, {drop_or_return}."
 
 
 def last_day(alert: Alert) -> date | None:

@@ -19,12 +19,12 @@ from winecellar.templatetags.cellar import in_money
         (
             "threshold",
             "We’ll email you each time this wine reaches your price, "
-            "and if it then drops another 5%, goes on sale, or is back after a month out of stock.",
+            "and if it is then reduced, drops another 5%, or is back after a month out of stock.",
         ),
         (
             "any",
             "We’ll email you whenever this wine arrives, "
-            "drops another 5%, goes on sale, or is back after a month out of stock.",
+            "is reduced, drops another 5%, or is back after a month out of stock.",
         ),
     ],
 )

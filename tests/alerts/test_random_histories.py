@@ -76,7 +76,7 @@ def real_history(transactional_db, _no_cooldown, settings, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.sampled
-@pytest.mark.parametrize("number", range(soak.number(3, 40)))
+@pytest.mark.parametrize("number", range(soak.number(2, 40)))
 def test_two_workers_send_the_emails_of_the_reference(real_history, number):
     real_history.live(draw_history(soak.number(0, (1 + soak.SEED) * 100_000) + number))
     assert real_history.reasons

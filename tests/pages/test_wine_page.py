@@ -56,7 +56,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
         "Ch. Montrose 2016",
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
-        "Usually $149.00",  # the first price of La Cave du Pont, which may have had it all along
+        "Usually $168.00",  # for 43 of the 90 days it cost less
         "Alert Add Drink Note",
         "Price history",
         "Show as table",
