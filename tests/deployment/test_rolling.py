@@ -301,13 +301,19 @@ from alerts.cover.searches import save_keys
 from alerts.models import Alert
 from jobs.testing import run_pending
 from pricing.models import Merchant
-from pricing.offers.services import record_observations
+from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+
+WINES = ("wn_403e7fa5de75", "wn_409367aae7b3", "wn_903b2ae1eb39")
+
+def sell_out():
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
     save_keys(list(Alert.objects.filter(wine=None)))
     now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
-    for wine_id in ("wn_403e7fa5de75", "wn_409367aae7b3", "wn_903b2ae1eb39"):
+    for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
         )
@@ -339,4 +345,7 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     assert run(after, "finish(); send(29); finish()") == ["emails: 30 30", "emails:"]
     run(before, "send(20); run_pending('search-alerts')")
     run(after, "run_pending('alert-matching')")
-    assert run(before, "finish()") == ["emails: 20 20"]
+    assert run(before, "finish(); sell_out(); finish()") == ["emails: 20 20", "emails:"]
+    # Each release knows of a sell-out that the other has seen, so the return is no news.
+    assert run(after, "send(20); finish(); sell_out(); finish()") == ["emails:", "emails:"]
+    assert run(before, "send(20); finish(); send(15); finish()") == ["emails:", "emails: 15 15"]
