@@ -19,7 +19,6 @@ from decimal import Decimal
 import structlog
 from django.db import transaction
 from django.db.models import Q
-from django.utils import timezone
 
 from alerts import labels
 from alerts.cover.countries import find_countries
@@ -72,10 +71,10 @@ def _has_new_condition(row: Notification) -> bool:
     return row.alert.last_notified_at is None or row.alert.target != row.target
 
 
-def find_met(notifications: Sequence[Notification]) -> list[Notification]:
+def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[Notification]:
     """Returns the notifications whose alert an offer meets now, with the price of that offer. Writes nothing."""
     met = []
-    prices = _CurrentPrices(notifications, timezone.now())
+    prices = _CurrentPrices(notifications, now)
     for row in notifications:
         offer, target = prices.wine(row).best, row.alert.target
         if offer is None:

@@ -275,7 +275,7 @@ def test_a_summary_names_an_offer_once_however_many_alerts_it_meets() -> None:
         generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
     drain()
     (summary,) = mail.outbox
-    assert summary.body.count("$154.00") == 1
+    assert summary.body.count("$154.00 at Merchant X") == 1
     assert list(Notification.objects.values_list("state", flat=True)) == ["sent", "sent"]
 
 

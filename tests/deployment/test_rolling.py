@@ -285,7 +285,9 @@ def test_the_previous_release_deletes_bottles_and_accounts_and_finds_its_schema_
     dumps.restore(PREVIOUS_RELEASE, url)
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        "all tables and columns exist",
+        # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column hidden_at of pricing_listing. "
+        "This code does not know the column is_lapse of pricing_availability.",
         "all exist and are valid",
         "all exist and are enabled",
     ]

@@ -3,7 +3,6 @@
 from decimal import Decimal
 
 import pytest
-from django.contrib.admin.models import CHANGE, LogEntry
 from django.utils import timezone
 
 from alerts.models import Alert
@@ -52,7 +51,7 @@ def test_refused_wines_get_offers_without_arriving_and_then_report_their_drops()
         refused_earlier(title, unclear=PACK)
     refused_earlier(rich)
     refused_earlier(with_column, unclear="size: The text contains more than a size.")
-    LogEntry.objects.log_actions(cast.person().pk, [refused_earlier(by_operator)], CHANGE)
+    refused_earlier(by_operator, hidden_at=timezone.now())
     watch("aldana", currency="USD")
     watch("clicquot", currency="USD")
 

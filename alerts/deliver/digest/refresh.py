@@ -64,7 +64,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     decided_prices = {row.pk: row.new_price for row in rows}
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
     listed: set[tuple[int, ReportedOffer]] = set()
-    for row in find_met([row for row in rows if row.pk not in unsent]):
+    for row in find_met([row for row in rows if row.pk not in unsent], now=now):
         of_person = fired[row.alert.user_id]
         of_person.notifications.append(row.pk)
         of_person.is_only_email |= row.state == COLLECTED

@@ -7,9 +7,7 @@ from __future__ import annotations
 
 from itertools import islice
 
-from django.contrib.admin.models import LogEntry
-from django.db.models import CharField, Q, QuerySet
-from django.db.models.functions import Cast
+from django.db.models import Q, QuerySet
 
 from jobs.scheduler.job import Run
 from pricing.listings.known_producers import is_by_known_producer
@@ -36,10 +34,8 @@ def match_refused(run: Run) -> None:
 
 def _list_refused() -> QuerySet[Listing]:
     """Leaves out what an operator has set aside."""
-    logged = LogEntry.objects.filter(content_type__app_label="pricing", content_type__model="listing")
     unlisted = Listing.objects.filter(wine=None, occurred_at__isnull=False, sent_wine_id="").exclude(pack__gt=1)
-    refused = unlisted.filter(Q(set_aside_at__isnull=False, unclear="") | SIZE_TAKEN_FOR_PACK)
-    return refused.alias(id_in_log=Cast("pk", CharField())).exclude(id_in_log__in=logged.values("object_id"))
+    return unlisted.filter(Q(set_aside_at__isnull=False, unclear="") | SIZE_TAKEN_FOR_PACK, hidden_at=None)
 
 
 def _is_wine_today(listing: Listing) -> bool:
