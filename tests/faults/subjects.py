@@ -816,7 +816,7 @@ COMMANDS = [
         "import_wines",
         lambda: None,
         lambda: run_with(WINES.encode(), "import_wines", "FILE"),
-        lambda: list(Wine.objects.order_by("name").values_list("name", "vintage")),
+        lambda: list(Wine.objects.order_by("name", "vintage").values_list("name", "vintage")),
     ),
     command("create_feed_key", merchant, lambda: run("create_feed_key", "mch_082"), FeedKey.objects.exists),
     command(
