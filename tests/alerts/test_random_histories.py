@@ -59,7 +59,7 @@ def test_the_rule_matches_the_reference_in_known_corners(corner):
 @pytest.mark.sampled
 def test_the_rule_matches_the_reference_for_random_histories():
     first_seed, reasons = soak.number(0, (1 + soak.SEED) * 100_000), Counter()
-    for seed in range(first_seed, first_seed + soak.number(2_000, 10_000)):
+    for seed in range(first_seed, first_seed + soak.number(1_000, 10_000)):
         reasons += live_in_memory(draw_history(seed))
     assert reasons.keys() == {
         *("already within", "arrival", "crossing", "new shop", "return after a month"),

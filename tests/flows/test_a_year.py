@@ -268,7 +268,7 @@ class SimulatedYear:
 @pytest.mark.parametrize(
     ("days", "seed"),
     [
-        pytest.param(100, 0, marks=pytest.mark.slow),
+        pytest.param(100, 0, marks=pytest.mark.soak(minutes=2)),
         *[pytest.param(365, soak.SEED + number, marks=pytest.mark.soak(minutes=5)) for number in range(3)],
     ],
 )
