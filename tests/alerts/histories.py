@@ -116,11 +116,14 @@ class History:
             self.change(shop, self.last_prices[shop])
 
     def lag(self, prices, batch):
-        """Lets the shops make all these changes before the first is matched."""
-        changes = []
+        """Lets the shops make all these changes before the first is matched.
+
+        A new shop keeps its first price. Whether a second one is its arrival depends on where the batch ends.
+        """
+        changes, new_shops = [], {shop for shop, _ in prices} - self.last_changes.keys()
         for number, (shop, cents) in enumerate(prices):
             last = self.last_changes.get(shop)
-            if last is None or last.cents != cents:
+            if last is None or (last.cents != cents and shop not in new_shops):
                 change = OfferChange(
                     WINE,
                     shop,
