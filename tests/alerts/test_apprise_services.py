@@ -1,14 +1,16 @@
 """Chat and push services: only those whose server stands in Apprise's code, whatever an address says."""
 
 import json
+from contextlib import suppress
 from typing import Any
+from unittest.mock import Mock
 from urllib.parse import urlsplit
 
 import pytest
 import requests
 
 from alerts.deliver.channels import apprise_services
-from alerts.deliver.channels.apprise_limits import ServiceRateLimitError
+from alerts.deliver.channels.apprise_failures import NotDeliveredError, ServiceRateLimitError
 from alerts.deliver.channels.apprise_services import SERVICES, RefusedServiceError, read_address, send
 
 GOOD = {
@@ -42,7 +44,7 @@ def test_a_service_contacts_only_its_own_host_by_https(scheme: str, monkeypatch:
 
     monkeypatch.setattr(requests.adapters.HTTPAdapter, "send", send_nothing)
     assert read_address(GOOD[scheme]) == SERVICES[scheme][0]
-    assert not send(GOOD[scheme], title="a wine", text="https://cellar.example/wines/wn_1")
+    assert failure_of(GOOD[scheme]) == "The server answered 302, a redirect, which we do not follow."
     assert seen
     assert {protocol for protocol, _ in seen} == {"https"}
     assert {host for _, host in seen} <= SERVICES[scheme][1]
@@ -76,7 +78,13 @@ def test_without_apprise_services_are_refused(
     monkeypatch.setattr(apprise_services, "installed", None)
     with pytest.raises(RefusedServiceError, match="must start with https://"):
         read_address(GOOD["discord"])
-    assert not send(GOOD["discord"], title="", text="")
+    assert failure_of(GOOD["discord"]) == "This site can no longer send to this service."
+
+
+def failure_of(address: str) -> str:
+    with pytest.raises(NotDeliveredError) as failure:
+        send(address, title="a", text="b")
+    return str(failure.value)
 
 
 def answer_with(monkeypatch: pytest.MonkeyPatch, status: int, body: bytes = b"{}", **headers: str) -> list[Any]:
@@ -97,7 +105,8 @@ def answer_with(monkeypatch: pytest.MonkeyPatch, status: int, body: bytes = b"{}
 @pytest.mark.parametrize("scheme", sorted(GOOD))
 def test_a_message_links_to_no_picture_of_apprise(scheme: str, monkeypatch: pytest.MonkeyPatch) -> None:
     seen = answer_with(monkeypatch, 200, b'{"ok": true}')
-    send(GOOD[scheme], title="a wine", text="is cheaper")
+    with suppress(NotDeliveredError):  # Slack expects another answer
+        send(GOOD[scheme], title="a wine", text="is cheaper")
     assert seen
     assert [request.url for request in seen if ".png" in f"{request.headers} {request.body}"] == []
 
@@ -118,7 +127,7 @@ def test_names_stay_text_and_our_link_stays_a_link(
     scheme: str, name: str, shown: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """In `shown`, | stands for a zero-width space."""
-    seen = answer_with(monkeypatch, 200)
+    seen = answer_with(monkeypatch, 200, b"ok" if scheme == "slack" else b"{}")
     send(GOOD[scheme], title=name, text=f"{name}\nhttps://cellar.example/wines/wn_1")
     sent = json.loads(seen[0].body)
     text = " ".join(str(value) for value in sent.get("attachments", [sent])[0].values()).replace("\u200b", "|")
@@ -141,14 +150,47 @@ def test_a_rate_limit_is_told_from_a_refusal(
     with pytest.raises(ServiceRateLimitError):
         send(GOOD[scheme], title="a", text="b")
     answer_with(monkeypatch, 404)
-    assert not send(GOOD[scheme], title="a", text="b")
+    assert failure_of(GOOD[scheme]) == "The server answered 404."
     assert not caplog.records, "Apprise's lines can contain the address"
+
+
+@pytest.mark.parametrize("scheme", sorted(GOOD))
+@pytest.mark.parametrize(
+    ("error", "words"),
+    [
+        (requests.ConnectionError, "No server answered"),
+        (requests.ReadTimeout, "No server answered"),
+        (requests.exceptions.SSLError, "valid certificate"),
+        (ValueError, "did not accept it"),
+    ],
+)
+def test_a_failure_without_an_answer_is_named(scheme, error, words, monkeypatch, caplog) -> None:
+    monkeypatch.setattr(requests.adapters.HTTPAdapter, "send", Mock(side_effect=error("s3cret error=418.")))
+    assert words in failure_of(GOOD[scheme])
+    assert "s3cret" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("scheme", "status", "body", "reason"),
+    [
+        ("ntfy", 401, b'{"code": 40101, "error": "s3cret error=429."}', "The server answered 401."),
+        ("ntfy", 401, b'{"code": 4711471147}', "The service did not accept it."),
+        ("ntfy", 401, b'{"code": Infinity}', "The service did not accept it."),
+        ("ntfy", 406, b'{"error": "Prowl"}', "The server answered 406."),
+        ("tgram", 400, b'{"description": "s3cret"}', "The server answered 400."),
+        ("slack", 200, b"s3cret", "The server answered 200. The service did not accept it."),
+    ],
+)
+def test_a_failure_shows_only_the_status_of_the_answer(scheme, status, body, reason, monkeypatch, caplog) -> None:
+    answer_with(monkeypatch, status, body)
+    assert failure_of(GOOD[scheme]) == reason
+    assert "s3cret" not in caplog.text
 
 
 def test_the_sites_ntfy_token_is_sent_for_its_own_topics_only(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
     settings.NTFY_TOKEN = "tk_abc123"
     seen = answer_with(monkeypatch, 200)
     for address in ("ntfy://winecellar-0123abcd", GOOD["ntfy"], GOOD["discord"]):
-        assert send(address, title="a", text="b")
+        send(address, title="a", text="b")
     assert [request.headers.get("Authorization") for request in seen] == ["Bearer tk_abc123", None, None]
     assert (seen[0].url, json.loads(seen[0].body)["topic"]) == ("https://ntfy.sh/", "winecellar-0123abcd")

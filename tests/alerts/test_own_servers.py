@@ -2,7 +2,9 @@
 
 import json
 import threading
+from base64 import b64decode
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.parse import quote
 
 import pytest
 
@@ -70,6 +72,10 @@ def test_an_alert_reaches_each_kind_of_channel_and_follows_no_redirect(server, s
     assert {path for path, _ in server.posts} == set(PATHS.values())
     assert all("Montrose 2016" in body and "$154.00" in body for _, body in server.posts)
     assert {delivery.state for delivery in ChannelDelivery.objects.all()} == {state}
+    if status == 307:
+        assert {delivery.answer for delivery in ChannelDelivery.objects.all()} == {
+            "The server answered 307, a redirect, which we do not follow."
+        }
 
 
 @pytest.mark.slow
@@ -98,7 +104,7 @@ def test_a_server_that_is_no_longer_named_gets_nothing(server, settings):
 def test_an_address_on_a_named_server_is_accepted_and_used(address, name, url, monkeypatch):
     seen = answer_with(monkeypatch, 200)
     assert read_address(address) == name
-    assert send(address, title="a", text="b")
+    send(address, title="a", text="b")
     assert [request.url for request in seen] == [url]
 
 
@@ -115,11 +121,33 @@ def test_an_address_on_a_named_server_is_accepted_and_used(address, name, url, m
         "gotify://nas:81/token?redirect=yes",
         f"hassios://home_pi/{TOKEN}",
         "json://nas:81/",
+        "ntfy://me:pw@nas:81/wine?verify=no",
+        "ntfy://me:pw@nas:81/wine%3Fverify=no",
+        "ntfy://me:pw@nas:81/wine?to=a@other.test/wine",
+        "ntfy://me:pw@nas:81@other.test/wine",
+        "ntfy://me:pw@nas%2Eother.test:81/wine",
+        "ntfy://me?verify=no&a=:pw@nas:81/wine",
+        "tgram://1:a?verify=no@b/2",
     ],
 )
 def test_another_host_port_protocol_or_service_is_refused(address):
     with pytest.raises(RefusedServiceError):
         read_address(address)
+
+
+@pytest.mark.usefixtures("named")
+@pytest.mark.parametrize(
+    "password", ["s3cret!pass", "a b:c\\d&e;f'\"", "wein€ü🍷", "100%", "%21", "x@other.test/a?verify=no&mode=cloud#"]
+)
+def test_a_password_arrives_whole_and_chooses_no_host_or_option(password, monkeypatch):
+    seen = answer_with(monkeypatch, 200)
+    for written in (password.replace("%", "%25"), quote(password, safe="")):
+        address = f"ntfy://me:{written}@nas:81/wine"
+        assert read_address(address) == "ntfy"
+        send(address, title="a", text="b")
+        request = seen.pop()
+        assert (request.url, json.loads(request.body)["topic"], seen) == ("http://nas:81/", "wine", [])
+        assert b64decode(request.headers["Authorization"].split()[1]).decode() == f"me:{password}"
 
 
 @pytest.mark.usefixtures("named")

@@ -10,12 +10,12 @@ from __future__ import annotations
 import re
 from importlib.util import find_spec
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from django.conf import settings
 
 from alerts import labels
-from alerts.deliver.channels import apprise_limits, plain_text
+from alerts.deliver.channels import apprise_failures, plain_text
 from security import safe_http
 
 if find_spec("apprise") is not None:
@@ -44,6 +44,8 @@ SELF_HOSTED = {
 }
 LONGEST_ADDRESS = 500
 _ADDRESS = re.compile(r"([a-z]+)://[A-Za-z0-9@/_:.#+=\[\]-]+")
+# The password of a self-hosted server ends at the last @, and can have any character.
+_LOGIN = re.compile(rf"(?P<start>(?:{'|'.join(SELF_HOSTED)})://[A-Za-z0-9_.+=-]*:)(?P<password>.+)@(?P<rest>[^@]+)")
 # The topics that we create. With others, users could post to topics that are reserved for the site's ntfy account.
 _OUR_TOPIC = re.compile(r"ntfy://winecellar-[0-9a-f]+")
 
@@ -66,7 +68,9 @@ def read_address(text: str) -> str:
         schemes = {*SERVICES, *SELF_HOSTED} if settings.ALERT_SERVERS else {*SERVICES}
         *others, last = (f"{each}://" for each in ("https", *sorted(schemes)))
         raise RefusedServiceError(labels.UNKNOWN_SCHEME.format(others=", ".join(others), last=last))
-    if len(text) > LONGEST_ADDRESS or not _ADDRESS.fullmatch(text):
+    login = _LOGIN.fullmatch(text)
+    without_password = f"{login['start']}@{login['rest']}" if login else text
+    if len(text) > LONGEST_ADDRESS or not _ADDRESS.fullmatch(without_password):
         raise RefusedServiceError(labels.INVALID_ADDRESS)
     name = SELF_HOSTED.get(scheme) or SERVICES[scheme][0]
     service = _open(text)
@@ -80,21 +84,21 @@ def read_address(text: str) -> str:
     return name
 
 
-def send(address: str, *, title: str, text: str) -> bool:
-    """Returns whether the service accepted the message, which it shows as plain text.
+def send(address: str, *, title: str, text: str) -> None:
+    """Sends a message, which the service shows as plain text.
 
-    Raises ServiceRateLimitError, or RefusedServiceError for a server that the operator no longer allows.
+    Raises NotDeliveredError, or RefusedServiceError for a server that the operator no longer allows.
     """
     scheme = address.partition("://")[0]
     if settings.NTFY_TOKEN and _OUR_TOPIC.fullmatch(address):
         address += f"?mode=cloud&auth=token&token={settings.NTFY_TOKEN}"
     service = _open(address)
     if service is None:
-        return False
+        raise apprise_failures.NotDeliveredError(labels.SERVICE_UNSUPPORTED)
     if _is_self_hosted(scheme, service):
         _check_server(service)
     title, text = plain_text.escape_title(scheme, title), plain_text.escape_body(scheme, text)
-    return apprise_limits.notify(service, title=title, text=text)
+    apprise_failures.notify(service, title=title, text=text)
 
 
 def _is_self_hosted(scheme: str, service: Any) -> bool:
@@ -134,4 +138,14 @@ def _open(address: str) -> Any:
         pgp_autogen=False,
         pem_autogen=False,
     )
-    return installed.Apprise.instantiate(address, asset=asset)
+    return installed.Apprise.instantiate(_encode_password(address), asset=asset)
+
+
+def _encode_password(address: str) -> str:
+    """Percent-encodes the whole password, so that Apprise can read no host or option in it."""
+    login = _LOGIN.fullmatch(address)
+    if login is None:
+        return address
+    # Servers expect UTF-8, but requests writes a password in Latin-1. So each byte becomes one character.
+    password = unquote_to_bytes(login["password"]).decode("latin-1")
+    return f"{login['start']}{quote(password, safe='')}@{login['rest']}"

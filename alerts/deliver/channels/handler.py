@@ -22,7 +22,7 @@ from django.utils import timezone
 from alerts import labels
 from alerts.deliver.attempts import begin_attempts
 from alerts.deliver.channels import apprise_services
-from alerts.deliver.channels.apprise_limits import ServiceRateLimitError
+from alerts.deliver.channels.apprise_failures import NotDeliveredError, ServiceRateLimitError, describe_status
 from alerts.deliver.channels.retry import (
     AttemptResult,
     ChannelResult,
@@ -255,8 +255,7 @@ def perform(task: Task) -> ChannelResult:
         return ChannelResult(AttemptResult.FAILED, str(error))
     except NoAnswerError as error:
         return ChannelResult(AttemptResult.FAILED, str(error), may_have_happened=error.may_have_happened)
-    text = labels.SERVER_REDIRECTED if 300 <= response.status < 400 else labels.SERVER_ANSWERED
-    answer = text.format(status=response.status)
+    answer = describe_status(response.status)
     if 200 <= response.status < 300:
         return ChannelResult(AttemptResult.DELIVERED, answer)
     if response.status == HTTP_GONE:
@@ -274,14 +273,12 @@ def perform(task: Task) -> ChannelResult:
 def _push(task: PushMessage) -> ChannelResult:
     try:
         with tracing.client_span("push"):
-            is_delivered = apprise_services.send(task.address, title=task.title, text=task.text)
-    except apprise_services.RefusedServiceError as error:
-        return ChannelResult(AttemptResult.FAILED, str(error))
+            apprise_services.send(task.address, title=task.title, text=task.text)
     except ServiceRateLimitError as error:
-        return ChannelResult(AttemptResult.FAILED, labels.SERVICE_RATE_LIMIT, error.retry_after, is_rate_limit=True)
-    if is_delivered:
-        return ChannelResult(AttemptResult.DELIVERED, labels.SERVICE_ACCEPTED)
-    return ChannelResult(AttemptResult.FAILED, labels.SERVICE_REFUSED)
+        return ChannelResult(AttemptResult.FAILED, str(error), error.retry_after, is_rate_limit=True)
+    except (apprise_services.RefusedServiceError, NotDeliveredError) as error:
+        return ChannelResult(AttemptResult.FAILED, str(error))
+    return ChannelResult(AttemptResult.DELIVERED, labels.SERVICE_ACCEPTED)
 
 
 def record(results: Sequence[tuple[Message, ChannelResult | None]]) -> None:
