@@ -80,6 +80,8 @@ def _without_title(path: Path) -> str:
 def render(name: str) -> RunbookPage:
     """Renders a runbook as HTML. Raises OSError if it does not exist."""
     tokens = _parse(read(name))
+    for token in tokens:
+        _adapt_links(token.children or ())
     (title, *_), *sections = [(inline.content, heading) for heading, inline in _headings(tokens)]
     html = _MARKDOWN.renderer.render(tokens[3:], _MARKDOWN.options, {})  # without the title, which the page shows
     return RunbookPage(
@@ -124,13 +126,11 @@ def _plain(text: str) -> str:
 
 
 def _parse(text: str) -> list[Token]:
-    """Parses Markdown, gives the headings the anchors that GitHub gives them, and adapts links."""
+    """Parses Markdown, and gives the headings the anchors that GitHub gives them."""
     tokens = _MARKDOWN.parse(text)
     for heading, inline in _headings(tokens):
         words = re.sub(r"[^\w\- ]", "", inline.content.lower())
         heading.attrSet("id", words.replace(" ", "-"))
-    for token in tokens:
-        _adapt_links(token.children or ())
     return tokens
 
 
