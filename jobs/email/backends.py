@@ -15,11 +15,12 @@ from typing import Any
 
 import requests
 from anymail.backends import postmark, resend
-from django.core.mail.backends import smtp
+from django.core.mail import EmailMessage
 from django.utils.functional import cached_property
 from urllib3.exceptions import MaxRetryError
 
 from jobs.conf import settings
+from jobs.email.greeting import GreetingBackend
 from jobs.errors import AwayError, RejectedError, UnknownOutcomeError
 from jobs.lib.deadline import Deadline
 from jobs.lib.effect_slots import release_slot
@@ -96,7 +97,11 @@ def never_connected(error: BaseException | None) -> bool:
 END_OF_EMAIL = b"\r\n.\r\n"
 
 
-class SmtpBackend(smtp.EmailBackend):
+class _TrialEndedError(Exception):
+    """The server has accepted the sender and a recipient of an email that must not be sent."""
+
+
+class SmtpBackend(GreetingBackend):
     """Sends each email in its own SMTP session, which ends at the deadline.
 
     Only the answer to the finished email may take as long as RFC 5321 asks a client to wait (4.5.3.2.6). A client that
@@ -106,6 +111,7 @@ class SmtpBackend(smtp.EmailBackend):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         self._deadline = Deadline()
+        self._is_trial = False
         self._awaits_greeting = self._awaits_recipient_reply = self._awaits_final_reply = False
 
     @cached_property
@@ -149,6 +155,8 @@ class SmtpBackend(smtp.EmailBackend):
                     release_slot()
 
             def data(self, msg: Any) -> Any:
+                if backend._is_trial:
+                    raise _TrialEndedError
                 reply = super().data(msg)
                 if not deadline.is_over:  # otherwise only the beginning of an answer was read
                     backend._wait_for_final_reply(self.sock, None)
@@ -168,6 +176,16 @@ class SmtpBackend(smtp.EmailBackend):
         with suppress(Exception):
             connection.quit()
         connection.close()
+
+    def try_without_sending(self, email: EmailMessage) -> None:
+        """Takes every step of sending up to the recipient, and quits before DATA. Raises what sending would raise."""
+        self._is_trial = True
+        try:
+            with suppress(_TrialEndedError):
+                self.send_messages([email])
+        finally:
+            self._is_trial = False
+            self.close()
 
     def send_messages(self, email_messages: Any) -> int:
         self._awaits_greeting = self._awaits_recipient_reply = self._awaits_final_reply = False

@@ -19,6 +19,7 @@ from django.db.models.functions import Now
 from jobs.conf import settings
 from jobs.downtime import SITE_WAS_OFF
 from jobs.downtime.running_time import read_downtimes
+from jobs.email.provider import create_backend
 from jobs.hooks import load_declaration
 from jobs.incidents.emails import compose_email
 from jobs.incidents.webhook import post_webhook
@@ -87,7 +88,7 @@ def send_without_database(incident: Incident) -> bool:
     """Notifies people of an incident that cannot be saved. Returns whether that needs no second try."""
     sends: list[Callable[[], object]] = []
     if settings.ALARM_MAIL_TO:
-        sends.append(lambda: compose_email(incident).send())
+        sends.append(lambda: _send_email(incident, Change.OPENED))
     if settings.ALARM_WEBHOOK_URL:
         notification = IncidentNotification(incident=incident, change=Change.OPENED, at=incident.last_true_at)
         sends.append(lambda: post_webhook(notification))
@@ -108,7 +109,7 @@ def send_pending(now: datetime) -> int:
     for notification in _claim(now):
         try:
             if notification.channel == Channel.EMAIL:
-                compose_email(notification.incident, notification.change).send()
+                _send_email(notification.incident, notification.change)
             else:
                 post_webhook(notification)
         except Exception as error:  # it is tried again when the claim expires
@@ -123,6 +124,10 @@ def send_pending(now: datetime) -> int:
         Incident.objects.filter(pk=notification.incident_id, notified_at=None).update(notified_at=Now())
         sent += 1
     return sent
+
+
+def _send_email(incident: Incident, change: str) -> None:
+    create_backend().send_messages([compose_email(incident, change)])
 
 
 def _claim(now: datetime) -> list[IncidentNotification]:

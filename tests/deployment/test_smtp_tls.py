@@ -77,7 +77,7 @@ def test_the_doctor_gives_the_right_url(connect, wrong, kind, right):
 )
 def test_the_right_kind_works(connect, scheme, kind):
     connect(scheme, kind)
-    assert [finding.message for finding in check_email()] == ["localhost answers"]
+    assert [finding.level for finding in check_email()] == ["ok"]
 
 
 def test_sending_names_a_server_that_needs_starttls(connect):

@@ -9,10 +9,24 @@ from django.utils import timezone
 
 from jobs.apps import sync_after_migrate
 from jobs.models import Process
+from tests.processes.conftest import wait_until
 from tests.replicas.standby import Standby
+from winecellar.deployment.doctor.services import check_replicas
 from winecellar.embedded_postgres import ROOT
 
 pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
+
+
+def test_a_replica_that_has_lost_its_primary_is_named(replica: Standby, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert [finding.level for finding in check_replicas()] == ["ok"]
+    try:
+        with monkeypatch.context() as patch:
+            patch.setattr(replica, "source", "")
+            replica.delay("0")  # writes the settings
+        wait_until(lambda: not replica.ask("SELECT count(*) FROM pg_stat_wal_receiver"), what="the replica is cut off")
+        assert ["not connected" in finding.message for finding in check_replicas()] == [True]
+    finally:
+        replica.catch_up()
 
 
 @pytest.mark.soak
