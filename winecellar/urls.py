@@ -13,6 +13,7 @@ from winecellar.web.manifest import manifest
 from winecellar.web.views import home, security_txt
 
 admin.site.site_header = admin.site.site_title = "Winecellar"
+handler400 = "winecellar.web.bad_requests.bad_request"
 handler429 = "winecellar.accounts.views.too_many_requests"  # allauth asks for it by this name
 
 # Released addresses, and the names of the pages that they lead to.

@@ -19,7 +19,7 @@ from winecellar.web import health
 from winecellar.web.static_files import CollectedFilesStorage
 
 pytestmark = pytest.mark.django_db
-THROUGH_A_PROXY = {"X-Forwarded-Proto": "https", "X-Forwarded-For": "198.51.100.7"}
+THROUGH_A_PROXY = {"Host": "localhost", "X-Forwarded-Proto": "https", "X-Forwarded-For": "198.51.100.7"}
 
 
 @pytest.fixture(autouse=True)
@@ -47,6 +47,26 @@ def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
 def test_a_site_behind_a_correct_proxy_is_healthy(proxy: dict[str, str]) -> None:
     assert worst(check_proxy).level == FindingLevel.OK, worst(check_proxy)
+
+
+def test_a_proxy_that_sends_another_host_is_named(settings: Any, proxy: dict[str, str]) -> None:
+    proxy["Host"] = "127.0.0.1:8000"
+    assert_names(check_proxy, FindingLevel.FAIL, "with the host name 127.0.0.1:8000, so every page answers 400")
+    settings.ALLOWED_HOSTS = ["localhost", "127.0.0.1"]
+    assert_names(check_proxy, FindingLevel.WARN, "with the host name 127.0.0.1:8000")
+
+
+def test_a_web_server_that_refuses_the_sites_own_host_is_named(settings: Any, proxy: dict[str, str]) -> None:
+    settings.ALLOWED_HOSTS = ["www.cellar.example"]
+    assert_names(check_proxy, FindingLevel.FAIL, "home page of https://localhost answers 400")
+
+
+def test_a_proxy_is_checked_at_home_too(settings: Any, proxy: dict[str, str]) -> None:
+    settings.PRODUCTION = settings.SITE_IS_LOCAL = settings.SECURE_SSL_REDIRECT = False
+    del proxy["X-Forwarded-Proto"]
+    assert worst(check_proxy).level == FindingLevel.OK
+    proxy["Host"] = "site:8000"
+    assert_names(check_proxy, FindingLevel.FAIL, "site:8000")
 
 
 def test_a_proxy_that_does_not_say_that_the_request_came_over_https_is_named(proxy: dict[str, str]) -> None:
@@ -136,7 +156,7 @@ def test_missing_incident_recipients_are_reported(settings: Any) -> None:
     settings.ALARM_MAIL_TO = []
     assert_names(services.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
     settings.ALARM_WEBHOOK_URL = "https://hooks.cellar.example/secret"
-    assert worst(services.check_alarm_receivers).message == "incidents are reported to ALARM_WEBHOOK_URL"
+    assert worst(services.check_alarm_receivers).message == "addressed to ALARM_WEBHOOK_URL. No URL was called"
     assert worst(services.check_alarm_receivers).level == FindingLevel.OK
 
 

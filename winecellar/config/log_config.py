@@ -78,6 +78,8 @@ def configure_logging(*, json: bool, level: str) -> None:
             "loggers": {
                 "django.request": {"level": "ERROR", "filters": ["not_unavailable"]},
                 "django.security": {"level": "ERROR"},
+                # Its advice to allow the host is wrong behind a proxy. web/bad_requests.py logs these requests.
+                "django.security.DisallowedHost": {"level": "CRITICAL"},
                 "django.template": {"level": "INFO"},
                 "django.db.backends": {"level": "INFO"},
                 "urllib3": {"level": "ERROR"},  # its warnings quote URLs, which may contain secrets

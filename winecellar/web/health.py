@@ -50,6 +50,7 @@ def _report_proxy(request: HttpRequest) -> dict[str, Any]:
     with suppress(Error):
         accepts_changes = database.fetch_value("SELECT current_setting('transaction_read_only')") == "off"
     return {
+        "host": request.headers.get("Host", ""),
         "is_secure": request.is_secure(),
         "forwarded_proto": request.headers.get("X-Forwarded-Proto"),
         "forwarded_for": len(forwarded_for.split(",")) if forwarded_for else 0,

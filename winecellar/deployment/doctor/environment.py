@@ -37,15 +37,17 @@ def check_settings() -> Iterator[Finding]:
         level = fail if issue.level >= checks.ERROR else warn
         remedy = issue.hint or REMEDIES.get(issue.id or "", "See “System check framework” in Django's documentation.")
         yield level("settings", f"{issue.id}: {issue.msg}", str(remedy))
-    if not settings.PRODUCTION:
-        yield ok("settings", "fine for development. To check a deployment, set WINECELLAR_ENV=production")
-    elif not found:
+    if found:
+        return
+    if settings.PRODUCTION:
         yield ok("settings", "no problems found")
+    else:
+        yield ok("settings", "fine for development. To check a deployment, set WINECELLAR_ENV=production")
 
 
 def check_packages() -> Iterator[Finding]:
     if not embedded_postgres.is_checkout():
-        yield ok("packages", f"as installed by pip for winecellar {__version__}")
+        yield ok("packages", f"not compared: pip has chosen the versions for winecellar {__version__}")
         return
     pins = settings.BASE_DIR / "requirements.txt"
     if not pins.exists():

@@ -1,4 +1,4 @@
-"""Checks the proxy in front of the site, by a request through its public address."""
+"""Checks the proxy in front of the site, by requests through its public address."""
 
 from __future__ import annotations
 
@@ -8,22 +8,31 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django.conf import settings
+from django.http.request import split_domain_port
 
-from jobs.lib.http.client import NoAnswerError, TlsError, TooLongError, request
-from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
+from jobs.lib.http.client import NoAnswerError, RemoteResponse, TlsError, TooLongError, request
+from winecellar.config.site_address import host_of
+from winecellar.deployment.doctor.finding import Finding, FindingLevel, fail, note, ok, warn
 from winecellar.web.health import PROXY_REPORT_HEADER, sign_proxy_request
 
 LONGEST_REPORT = 10_000  # bytes
 RESERVED = (".example", ".example.com", ".example.org", ".invalid", ".test")  # nobody can be reached there (RFC 2606)
+HOST_REMEDY = (
+    "Let the proxy pass on the Host header. For nginx: proxy_set_header Host $host; (docs/hosting/scaling.md)."
+)
 
 
 def check_proxy() -> Iterator[Finding]:
-    """Asks the running site, through its public address, how a request arrives there."""
-    if not settings.PRODUCTION or not settings.SITE_URL:
-        yield ok("proxy", "not needed in development" if not settings.PRODUCTION else "see site-url")
+    """Asks the running site, through its public address, how a request arrives there, and opens its home page."""
+    if not settings.PRODUCTION and settings.SITE_IS_LOCAL:
+        yield ok("proxy", "not needed for a site that only this computer uses")
+        return
+    if not settings.SITE_URL:
+        yield note("proxy", "Not checked without SITE_URL.", "Set it, and run this again.")
         return
     try:
         report = _fetch_proxy_report()
+        home_status = _get("/").status  # /healthz accepts any host, and is never redirected
     except TlsError as error:
         remedy = "Renew or complete the certificate in the proxy. For a private CA, set SSL_CERT_FILE."
         yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}. {error}", remedy)
@@ -39,7 +48,11 @@ def check_proxy() -> Iterator[Finding]:
         )
         yield fail("proxy", str(error), remedy)
         return
-    yield from _check_proxy_report(report)
+    problems = [*_check_host(report, home_status), *_check_proxy_report(report)]
+    if home_status != 200 and all(problem.level != FindingLevel.FAIL for problem in problems):
+        remedy = "Check ALLOWED_HOSTS of the web server, and look for the cause in its log and in the proxy's."
+        problems.append(fail("proxy", f"The home page of {settings.SITE_URL} answers {home_status}.", remedy))
+    yield from problems or [ok("proxy", f"{settings.SITE_URL} serves the home page, and knows the visitor's address")]
 
 
 def _fetch_proxy_report() -> dict[str, Any]:
@@ -48,19 +61,9 @@ def _fetch_proxy_report() -> dict[str, Any]:
         raise ConnectionError(f"{settings.SITE_URL} is an example address.")
     other_site = ValueError(f"{settings.SITE_URL} serves another site, or uses a different SECRET_KEY.")
     try:
-        response = request(
-            "GET",
-            f"{settings.SITE_URL}/healthz",
-            headers={PROXY_REPORT_HEADER: sign_proxy_request()},
-            seconds=settings.MONITOR_TIMEOUT.total_seconds(),
-            max_bytes=LONGEST_REPORT,
-        )
-    except TlsError:
-        raise
+        response = _get("/healthz", headers={PROXY_REPORT_HEADER: sign_proxy_request()}, max_bytes=LONGEST_REPORT)
     except TooLongError:
         raise other_site from None
-    except NoAnswerError as error:
-        raise ConnectionError(f"{settings.SITE_URL} cannot be reached. {error}") from None
     if response.status != 200:
         raise ValueError(f"{settings.SITE_URL} answers {response.status} instead of 200, so the site is unavailable.")
     try:
@@ -70,11 +73,32 @@ def _fetch_proxy_report() -> dict[str, Any]:
     return report
 
 
+def _get(path: str, *, headers: dict[str, str] | None = None, max_bytes: int | None = None) -> RemoteResponse:
+    seconds = settings.MONITOR_TIMEOUT.total_seconds()
+    try:
+        return request("GET", settings.SITE_URL + path, headers=headers or {}, seconds=seconds, max_bytes=max_bytes)
+    except (TlsError, TooLongError):
+        raise
+    except NoAnswerError as error:
+        raise ConnectionError(f"{settings.SITE_URL} cannot be reached. {error}") from None
+
+
+def _check_host(report: dict[str, Any], home_status: int) -> Iterator[Finding]:
+    expected = host_of(settings.SITE_URL).encode("idna").decode()
+    arrived = report.get("host", expected)  # Remove after 0.6.0, the default: 0.5.0 does not report the host.
+    if split_domain_port(arrived)[0] == expected:
+        return
+    message = f"Requests for {expected} reach the web server with the host name {arrived}"
+    if home_status == 400:
+        yield fail("proxy", f"{message}, so every page answers 400.", HOST_REMEDY)
+    else:
+        yield warn("proxy", f"{message}, so the site can redirect visitors there.", HOST_REMEDY)
+
+
 def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
     """Checks the report of the web server, whose settings may differ from those of this process."""
-    has_problem = False
-    if settings.SITE_URL.startswith("https://") and not report["is_secure"]:
-        has_problem = True
+    needs_https = settings.PRODUCTION or settings.SECURE_SSL_REDIRECT  # at home, plain HTTP works too
+    if needs_https and settings.SITE_URL.startswith("https://") and not report["is_secure"]:
         message = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
         remedy = "Set BEHIND_TLS_PROXY=true and restart the web server."
         if report["forwarded_proto"] is None:
@@ -84,7 +108,6 @@ def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
         yield fail("proxy", message, remedy)
     proxies, trusted = report["forwarded_for"], report["trusted_proxies"]
     if proxies != trusted or (report["forwarded_proto"] and not proxies):
-        has_problem = True
         message = (
             f"TRUSTED_PROXY_COUNT is {trusted}, and the number of proxies that add to X-Forwarded-For is {proxies}."
         )
@@ -93,11 +116,8 @@ def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
             remedy = "Let the proxy add the visitor's address to X-Forwarded-For, and set TRUSTED_PROXY_COUNT=1."
         yield warn("proxy", f"{message} Visitors share one sign-in rate limit, or can bypass it.", remedy)
     if not report["accepts_changes"]:
-        has_problem = True
         message = "The web server's database is unavailable or accepts no changes, so nobody can sign in."
         yield fail("proxy", message, "Point the web server's DATABASE_URL at the primary, and check that it runs.")
-    if not has_problem:
-        yield ok("proxy", f"{settings.SITE_URL} answers, and knows the visitor's address")
 
 
 def _check_settings() -> Iterator[Finding]:

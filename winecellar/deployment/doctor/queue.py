@@ -108,7 +108,7 @@ def check_oldest_delivery() -> Iterator[Finding]:
         remedy = "Check that a worker is running, and run manage.py status."
         yield fail("queue", f"A message has been waiting for {minutes:.0f} minutes, so alert emails are late.", remedy)
     else:
-        yield ok("queue", "no message is overdue")
+        yield ok("queue", "no message is overdue. Those that wait for a retry were not counted")
 
 
 def check_incidents() -> Iterator[Finding]:

@@ -36,7 +36,7 @@ def check_own_role() -> Iterator[Finding]:
         message = f"{problem} An intruder in a process that uses it could change the audit log."
         yield note("role", message, MAKE_ROLES)
     elif user in {role_name(settings.DATABASE_ROLES, role) for role in Role}:
-        yield ok("role", f"{user}, with limited rights")
+        yield ok("role", f"{user}, which is no superuser and does not own the tables")
     else:
         yield from _check_rights(user)
 
@@ -90,7 +90,7 @@ def check_grants() -> Iterator[Finding]:
             sentences.append(f"{role} is missing rights ({', '.join(missing)}) on {table}. Its processes fail.")
         yield fail("roles", " ".join(sentences), "Run manage.py make_roles as a superuser.")
     if not differences:
-        yield ok("roles", "the rights on all tables are correct")
+        yield ok("roles", "the rights on whole tables are correct. Those on single columns were not checked")
 
 
 def _differences(prefix: str) -> Iterator[tuple[str, str, list[str], list[str]]]:

@@ -121,7 +121,7 @@ def check_indexes_and_constraints() -> Iterator[Finding]:
         remedy = f"Run ALTER TABLE {table} VALIDATE CONSTRAINT {name};"
         yield warn("indexes", f"The constraint {name} on {table} has not been checked for existing rows.", remedy)
     if not missing and not invalid and not unchecked:
-        yield ok("indexes", "all exist and are valid")
+        yield ok("indexes", "all are valid, and those that the models name exist")
 
 
 def check_triggers() -> Iterator[Finding]:
@@ -144,4 +144,4 @@ def check_triggers() -> Iterator[Finding]:
                 remedy = "Create it again with the SQL of manage.py sqlmigrate jobs 0001."
             yield fail("triggers", f"{message} {effect}", remedy)
     if not has_problem:
-        yield ok("triggers", "all exist and are enabled")
+        yield ok("triggers", "those of the audit log and the dead letters exist and are enabled")

@@ -32,13 +32,13 @@ def check_backup_folder() -> Iterator[Finding]:
     except BackupError as error:
         yield warn("backup-folder", "A scheduler with this user and these settings cannot save backups.", str(error))
     else:
-        yield ok("backup-folder", f"{settings.BACKUP_FOLDER} can be written")
+        yield ok("backup-folder", f"this user can write to {settings.BACKUP_FOLDER}")
 
 
 def check_backup() -> Iterator[Finding]:
     """Reports the age of the last backup: in this host's folder, or of the job, which may run on another host."""
     if not settings.NIGHTLY_BACKUP:
-        yield ok("backup", "you back up in another way (NIGHTLY_BACKUP=false)")
+        yield ok("backup", "turned off (NIGHTLY_BACKUP=false). Your own backups were not checked")
         return
     backups = {str(path): saved_at for path, saved_at in find_backups().items()}
     runs = JobRun.objects.filter(job=BACKUP_JOB, outcome=JobRun.Outcome.RAN, counts__has_key="file")
@@ -53,7 +53,7 @@ def check_backup() -> Iterator[Finding]:
         if age > settings.BACKUP_OLD_AFTER:
             yield warn("backup", f"The last backup is {span(age)} old: {path}.", BACKUP_NOW)
         else:
-            yield ok("backup", f"the last one is {span(age)} old: {path}")
+            yield ok("backup", f"the last one is {span(age)} old: {path}. To test it, run manage.py check_backup")
 
 
 def _explain_missing_backup() -> Finding:
@@ -104,5 +104,7 @@ def check_secret_key() -> Iterator[Finding]:
     secrets = stored_secrets.count_readable(sealed for text in texts for sealed in stored_secrets.SEALED.findall(text))
     if secrets.unreadable:
         yield (warn if secrets.readable else fail)("secret-key", secrets.describe_problem(), stored_secrets.REMEDY)
+    elif secrets.readable:
+        yield ok("secret-key", f"decrypts the stored secrets that were tried ({secrets.readable})")
     else:
-        yield ok("secret-key", "decrypts the stored secrets" if secrets.readable else "nothing is encrypted yet")
+        yield ok("secret-key", "not tried: this database role sees nothing encrypted")
