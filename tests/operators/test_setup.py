@@ -14,6 +14,7 @@ from winecellar.operators.greeting import greet
 from winecellar.operators.setup_links import issue_link
 
 pytestmark = pytest.mark.django_db(transaction=True)
+CONFIRM = "/account/confirm-password"
 OLGA = {"email": "Olga@winecellar.example", "password": "a long and new password"}
 
 
@@ -67,6 +68,15 @@ def test_a_public_site_asks_for_the_second_factor_and_then_leads_back(client):
     assert "Skip this step" in client.get("/setup", follow=True).text
     shop = PriceSource.objects.create(address="https://shop.example", kind="feed", followed_at=cast.NOW)
     assert client.get("/setup").url == f"/setup/shop/{shop.pk}/email"
+
+
+@pytest.mark.slow
+def test_the_new_password_is_asked_for_again_only_later_or_for_other_changes(client, settings):
+    client.post("/setup", {"code": new_code(), **OLGA})
+    assert client.get("/account/two-step/turn-on").status_code == 200
+    assert client.post("/account/email", {"action_add": "", "email": "o@cellar.example"}).url.startswith(CONFIRM)
+    settings.ACCOUNT_REAUTHENTICATION_TIMEOUT = 0
+    assert client.get("/account/two-step/turn-on").url.startswith(CONFIRM)
 
 
 @pytest.mark.slow

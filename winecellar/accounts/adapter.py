@@ -26,6 +26,7 @@ from winecellar.accounts.emails import compose
 from winecellar.accounts.models import User
 
 AFTER_CONFIRMATION = "after_confirmation"  # the session's key for a page that waits for a confirmed address
+PASSWORD_CHOSEN_AT = "password_chosen_at"  # noqa: S105  # the session's key for when the setup made this account
 
 
 class ConfirmationStage(EmailVerificationStage):
@@ -48,6 +49,13 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
 
     def is_open_for_signup(self, request: HttpRequest) -> bool:
         return bool(settings.SIGN_UP_OPEN)
+
+    def is_reauthentication_required(self, *, app: str, **kwargs: Any) -> bool:
+        """Lets a site's first operator turn on two-step sign-in with the password that they have just chosen."""
+        seconds = timezone.now().timestamp() - self.request.session.get(PASSWORD_CHOSEN_AT, 0)
+        if app == "allauth.mfa" and seconds < settings.ACCOUNT_REAUTHENTICATION_TIMEOUT:
+            return False
+        return bool(super().is_reauthentication_required(app=app, **kwargs))
 
     def get_reauthentication_methods(self, user: Any) -> list[dict[str, str]]:
         """Leads a person who has no way to prove who they are to setting a password."""

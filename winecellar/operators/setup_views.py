@@ -7,6 +7,7 @@ from django.contrib import messages
 from django.contrib.auth import login
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
+from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods
@@ -14,6 +15,7 @@ from django.views.decorators.http import require_http_methods
 from pricing.following.sources.selectors import shops
 from pricing.following.sources.views import ShopFlow
 from winecellar.accounts import local_browsers
+from winecellar.accounts.adapter import PASSWORD_CHOSEN_AT
 from winecellar.accounts.second_factor import lacks_second_factor
 from winecellar.operators import labels, setup_links
 from winecellar.operators.access import superuser_required
@@ -38,6 +40,7 @@ def create_account(request: HttpRequest) -> HttpResponse:
         if operator := setup_links.create_operator(**form.cleaned_data):
             login(request, operator, backend=settings.AUTHENTICATION_BACKENDS[0])
             request.session[UNFINISHED] = True
+            request.session[PASSWORD_CHOSEN_AT] = timezone.now().timestamp()
             return _leave_account_step(request)
         form.add_error("code", labels.WRONG_CODE)
     return render(request, "operators/setup_account.html", {"form": form})
