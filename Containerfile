@@ -18,6 +18,8 @@ ARG LABELS=false
 COPY requirements-labels.txt .
 RUN if [ "$LABELS" = true ]; then .venv/bin/pip install --no-cache-dir --quiet --require-hashes -r requirements-labels.txt; fi
 COPY . .
+# COPY keeps the modes of the checkout, and the site runs as another user. `*` leaves out .venv.
+RUN chmod -R a+rX,go-w *
 RUN .venv/bin/python manage.py collectstatic --no-input && .venv/bin/python -m compileall -q alerts jobs pricing security winecellar
 USER winecellar
 ENV WINECELLAR_ENV=production WINECELLAR_SETUP=container BIND=0.0.0.0:8000 BACKUP_FOLDER=/var/lib/winecellar/backups

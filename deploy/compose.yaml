@@ -40,7 +40,8 @@ services:
     logging: *logging
 
   database:
-    image: postgres:15  # another major version cannot read this volume: docs/hosting/container.md
+    # Another major version cannot read this volume, and another Debian release may sort its indexes differently.
+    image: postgres:15-trixie  # docs/hosting/container.md#upgrade
     environment:
       POSTGRES_USER: winecellar
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?}

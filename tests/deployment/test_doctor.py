@@ -2,12 +2,14 @@
 
 import json
 import re
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
 from io import StringIO
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from django.core.management import call_command
@@ -18,7 +20,8 @@ from jobs.apps import sync_after_migrate
 from jobs.models import Delivery, Incident, Process, Subscription
 from tests.deployment.conftest import CLOSED_PORT, PREFIX, As
 from tests.mailers import use_email_url
-from winecellar.deployment import doctor
+from winecellar.config.setups import Setup
+from winecellar.deployment import doctor, serve
 from winecellar.deployment.database_roles import Role, role_name
 from winecellar.deployment.doctor import database, environment, queue, run_checks, schema, services
 from winecellar.deployment.doctor.finding import Finding, FindingLevel, exit_code
@@ -356,6 +359,27 @@ def test_an_unreachable_email_provider_is_reported(settings: Any, url: str) -> N
 def test_replicas_that_are_unavailable_or_not_standbys_are_reported(well: None, settings: Any) -> None:
     settings.REPLICAS = {"default": connections.settings["default"]}
     assert_names(services.check_replicas, FindingLevel.FAIL, "default is not a standby")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only glibc has a version for every locale")
+def test_a_changed_collation_is_reported_and_stops_a_container(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    migrations, heartbeat = Mock(), Mock()
+    monkeypatch.setattr(serve, "call_command", migrations)
+    monkeypatch.setattr(serve, "make_roles", Mock())
+    settings.SETUP = Setup.CONTAINER
+    record = "UPDATE pg_database SET datcollversion = {} WHERE datname = current_database()"
+    sql(
+        # The test's transaction undoes this. The locale C has no version.
+        "UPDATE pg_database SET datlocprovider = 'c', datcollate = 'en_US.utf8' WHERE datname = current_database()",
+        record.format("pg_database_collation_actual_version(oid)"),
+    )
+    assert worst(database.check_collation).level == FindingLevel.OK
+    assert (serve._migrate(heartbeat), migrations.call_count) == (0, 1)
+    sql(record.format("'2.17'"))
+    assert_names(database.check_collation, FindingLevel.FAIL, "created with collation version 2.17")
+    assert (serve._migrate(heartbeat), migrations.call_count) == (1, 1)
+    settings.SETUP = Setup.SERVER
+    assert (serve._migrate(heartbeat), migrations.call_count) == (0, 2)
 
 
 def test_a_package_that_is_not_the_pinned_one_is_named(settings: Any, tmp_path: Any) -> None:

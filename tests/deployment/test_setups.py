@@ -23,7 +23,7 @@ def test_set_ups_with_systemd_are_recognized_by_their_settings_files(tmp_path, m
     [
         (Setup.TERMINAL, "manage.py serve"),
         (Setup.SERVER, "systemctl restart winecellar"),
-        (Setup.CONTAINER, "docker compose --project-directory deploy restart site"),
+        (Setup.CONTAINER, "docker compose restart site"),
         (Setup.UNITS, "systemctl restart winecellar-scheduler"),
         (Setup.OTHER, "manage.py run_scheduler"),
     ],
@@ -50,6 +50,11 @@ def test_a_project_with_only_the_queue_has_a_runbook_for_each_alarm(settings):
         page, _, section = alarm.runbook.partition("#")
         assert f"`{name}`" in runbook_pages.read(page)
         assert not section or f'<h2 id="{section}">' in runbook_pages.render(page).html
+
+
+def test_a_project_without_the_admin_has_first_commands_for_each_alarm(settings):
+    settings.RUNBOOKS, settings.ROOT_URLCONF = None, "pricing.feed_urls"
+    assert all(runbooks.first_commands(name) for name in ALARMS)
 
 
 def test_an_alarm_whose_runbook_is_missing_still_has_a_first_command():

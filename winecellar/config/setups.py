@@ -11,7 +11,7 @@ from pathlib import Path
 from winecellar import embedded_postgres
 
 SETTINGS_FOLDER = Path("/etc/winecellar")
-COMPOSE = "docker compose --project-directory deploy"
+COMPOSE = "docker compose"  # in the folder deploy, as in docs/hosting/container.md
 STARTS = ("start-worker", "start-scheduler", "start-monitor")
 
 

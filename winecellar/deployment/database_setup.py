@@ -1,6 +1,7 @@
-"""Finds what makes a database unfit for the site: its encoding, or a search path that leads to the wrong schema.
+"""Finds what makes a database unfit for the site: its encoding, a changed collation, or a wrong search path.
 
-`migrate` and `restore` refuse such a database, and the doctor reports it.
+The doctor reports each of them. `migrate` and `restore` refuse the encoding and the path, and a container does not
+start with a changed collation.
 """
 
 from __future__ import annotations
@@ -25,6 +26,11 @@ WHERE relname = 'pricing_winedocument' AND to_regclass('pricing_winedocument') I
   AND (has_schema_privilege(relnamespace, 'USAGE') OR has_schema_privilege(current_schema(), 'CREATE') IS NOT TRUE)
 ORDER BY 1
 """
+# Postgres records no version for the locale C, whose order never changes.
+CHANGED_COLLATION = """
+SELECT datcollversion, pg_database_collation_actual_version(oid) FROM pg_database
+WHERE datname = current_database() AND datcollversion <> pg_database_collation_actual_version(oid)
+"""
 
 
 @dataclass(frozen=True)
@@ -47,6 +53,19 @@ def find_encoding_problem() -> SetupProblem | None:
         owner = fetch_value("SELECT current_user")
         remedy = f"Create another one, and name it in DATABASE_URL: {CREATEDB} --owner {owner} NAME"
     return SetupProblem(message, remedy)
+
+
+def find_collation_problem() -> SetupProblem | None:
+    """Finds a server whose system library may sort text in another order than the database's indexes have."""
+    changed = fetch_tuples(CHANGED_COLLATION)
+    if not changed:
+        return None
+    ((recorded, actual),) = changed
+    return SetupProblem(
+        f"The database was created with collation version {recorded}, but its server now has {actual}. Its indexes can"
+        " miss rows and accept duplicates.",
+        "Go back to the earlier image or system, or rebuild the indexes: docs/hosting/database.md#a-changed-collation.",
+    )
 
 
 def find_search_path_problem() -> SetupProblem | None:

@@ -25,9 +25,11 @@ from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat, Program, Supervis
 from jobs.worker.process.preloading import import_task_modules
 from winecellar import embedded_postgres
 from winecellar.config.log_config import show_only_problems
+from winecellar.config.setups import Setup
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.saving import check_folder
 from winecellar.deployment.database_roles import Role, role_name
+from winecellar.deployment.database_setup import find_collation_problem
 from winecellar.deployment.grants import make_roles
 from winecellar.deployment.web_server import run_web_server
 from winecellar.operators.greeting import announce_start
@@ -88,6 +90,10 @@ def _keep_postgres_running(heartbeat: Heartbeat) -> int:
 def _migrate(heartbeat: Heartbeat) -> int:
     heartbeat.beat_in_background()
     retry_until_database_answers(connection.ensure_connection, heartbeat)
+    # Our upgrade replaces the image of Postgres, and nothing has been written with the new one yet.
+    if settings.SETUP is Setup.CONTAINER and (problem := find_collation_problem()):
+        log.error("migrate.refused", reason=str(problem))
+        return 1
     try:
         call_command("migrate", verbosity=0, interactive=False)
     except CommandError as error:

@@ -41,6 +41,7 @@ WITHOUT_DATABASE: tuple[Check, ...] = (
 BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_version,
     database.check_encoding,
+    database.check_collation,
     database.check_standby,
     database.check_clock,
     database.check_durability,

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from django.conf import settings
 
 from jobs.lib.database import fetch_tuples, fetch_value
-from winecellar.deployment.database_setup import find_encoding_problem
+from winecellar.deployment.database_setup import find_collation_problem, find_encoding_problem
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 from winecellar.deployment.inventory import take_inventory
 
@@ -47,12 +47,19 @@ def check_encoding() -> Iterator[Finding]:
         yield ok("encoding", "UTF8")
 
 
+def check_collation() -> Iterator[Finding]:
+    if problem := find_collation_problem():
+        yield fail("collation", problem.message, problem.remedy)
+    else:
+        yield ok("collation", "Postgres reports no change in how text is sorted")
+
+
 def is_standby() -> bool:
     return bool(fetch_value("SELECT pg_is_in_recovery()"))
 
 
 def check_standby() -> Iterator[Finding]:
-    """Accepts a standby here. `site.check_proxy` checks whether the site itself tries to write to one."""
+    """Accepts a standby here. `proxy.check_proxy` checks whether the site itself tries to write to one."""
     if is_standby():
         message = "DATABASE_URL names a standby server. A process with this setting cannot save anything."
         yield note("standby", message, "Point DATABASE_URL at the primary for all processes.")
@@ -83,8 +90,8 @@ def check_durability() -> Iterator[Finding]:
         statements = " ".join(f"ALTER SYSTEM SET {name} = on;" for name in off)
         remedy = f"Run {statements} SELECT pg_reload_conf();"
         yield fail("durability", f"{message} Check the settings of the role and the database too.", remedy)
-    elif not get_setting("synchronous_standby_names"):
-        yield ok("durability", "committed data is on disk")
+    elif not get_setting("synchronous_standby_names") or get_setting("synchronous_commit") == "local":
+        yield ok("durability", "commits wait for the disk")
     elif not fetch_value("SELECT pg_has_role('pg_read_all_stats', 'USAGE')"):
         remedy = "To allow it, run GRANT pg_read_all_stats to this role, or run this as a superuser."
         yield note("durability", "Not checked: this database role cannot see whether the standby is connected.", remedy)
@@ -96,7 +103,7 @@ def check_durability() -> Iterator[Finding]:
             "Start the standby again, or remove its name from the setting (docs/hosting/scaling.md).",
         )
     else:
-        yield ok("durability", "committed data is on disk, here and on a standby")
+        yield ok("durability", "commits wait for the disk and for a standby")
 
 
 AUTOVACUUM_ON = "Run ALTER SYSTEM SET autovacuum = on; ALTER SYSTEM SET track_counts = on; SELECT pg_reload_conf();"
