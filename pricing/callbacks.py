@@ -81,8 +81,11 @@ class OwnWines(Protocol):
     ) -> OwnMatches:
         """Returns the rows of more than `limit` wines, if so many match."""
 
-    def describe(self, rows: Sequence[tuple[str, int]], listed: Sequence[Wine]) -> list[FoundOwnWine]:
-        """Returns the wines of these rows, and then the others that are among the listed wines."""
+    def describe(self, rows: Sequence[tuple[str, int]], listed: Sequence[Wine], *, text: str) -> list[FoundOwnWine]:
+        """Returns the wines of these rows, and then the others that are among the listed wines.
+
+        Their addresses open the vintage and size in the search's `text`, or else the household's own.
+        """
 
 
 class Watched(NamedTuple):

@@ -4,6 +4,7 @@ An error that is raised in only one place has its sentence there.
 """
 
 WITHOUT_YEAR = "and without a year"
+PRICE_OF = "Price of {bottling}"  # beside the reader's own wine
 MANY_VINTAGES = "{count} vintages, {first}–{last}"
 VINTAGE_NOT_STATED = "Vintage not stated"
 

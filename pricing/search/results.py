@@ -43,7 +43,7 @@ def list_results(query: Query, *, user_id: int | None, after: str = "", now: dat
     query = _follow_own_spelling(query, matches)
     found = find(query, after=after)
     listed = list_families([*found.wine_ids, *found.similar_ids], is_narrow=found.is_narrow, now=now)
-    mine = own_wines.describe(matches.rows, [row.wine for row in listed]) if own_wines else []
+    mine = _describe_own(own_wines, matches, listed, query)
     matching = [wine for wine in mine if wine.is_match]
 
     in_results = listed
@@ -72,7 +72,7 @@ def list_suggestions(text: str, *, user_id: int | None, now: datetime) -> list[R
     query = _follow_own_spelling(Query(text), matches)
     found = suggest(query.text, is_literal=query.is_literal)
     listed = list_families(found.wine_ids, is_narrow=found.is_narrow, now=now)
-    mine = own_wines.describe(matches.rows, [row.wine for row in listed]) if own_wines else []
+    mine = _describe_own(own_wines, matches, listed, query)
     matching = [wine for wine in mine if wine.is_match]
     first = _choose_first(_pair(matching[:OWN_SUGGESTIONS], listed), query, found)
     return [*_add_prices(first, now), *_list_others(listed, mine, besides=first)]
@@ -89,6 +89,13 @@ def _search_own(own_wines: OwnWines | None, query: Query, *, limit: int, is_unfi
         limit=limit,
         is_unfinished=is_unfinished,
     )
+
+
+def _describe_own(
+    own_wines: OwnWines | None, matches: OwnMatches, listed: Sequence[ListedWine], query: Query
+) -> list[FoundOwnWine]:
+    text = f"{query.text} {query.vintage or ''}"
+    return own_wines.describe(matches.rows, [row.wine for row in listed], text=text) if own_wines else []
 
 
 def _follow_own_spelling(query: Query, matches: OwnMatches) -> Query:

@@ -8,6 +8,7 @@ from django.utils import timezone
 from django.utils.cache import patch_cache_control
 from django.views.decorators.http import require_safe
 
+from pricing import labels
 from pricing.currencies.display_currency import shown_currency
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
@@ -34,11 +35,17 @@ def suggestions(request: HttpRequest) -> JsonResponse:
 
 
 def _describe(row: ResultRow) -> dict[str, str]:
-    suggestion = _describe_listed(row.listed) if row.listed else {}
-    if own := row.own:
-        suggestion = suggestion or {"url": own.url, "name": own.name, "about": "", "price": ""}
-        suggestion["about"] = " · ".join(filter(None, (suggestion["about"], own.held, *own.notes[:1])))
-    return suggestion
+    listed, own = row
+    if own is None:
+        assert listed, "a row has one or both"
+        return _describe_listed(listed)
+    price = ""
+    about = [own.held, *own.notes[:1]]
+    if listed and listed.best:
+        price = _describe_listed(listed)["price"]
+        for_sale = (listed.wine.vintage_label, format_size(listed.wine.size_ml), listed.best.terms_label)
+        about.append(labels.PRICE_OF.format(bottling=", ".join(filter(None, for_sale))))
+    return {"url": own.url, "name": own.name, "about": " · ".join(about), "price": price}
 
 
 def _describe_listed(row: ListedWine) -> dict[str, str]:

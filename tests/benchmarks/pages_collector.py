@@ -73,7 +73,6 @@ def list_pages(chance: random.Random) -> dict[str, Callable[[Any], str]]:
         "a collector's first page": lambda _: "/",
         "a collector's cellar": lambda _: "/cellar",
         "a collector's cellar, by rating": lambda _: "/cellar?sort=rating",
-        "a collector's bottle": lambda _: f"/cellar/bottles/{chance.choice(bottles).pk}",
         "a collector's wine, by a bottle": lambda _: f"/cellar/wines/bottle/{chance.choice(bottles).pk}",
         "a collector's wine, by a note": lambda _: f"/cellar/wines/note/{chance.choice(notes)}",
         "a collector's search, a rare word": lambda _: f"/wines?q={word()}",

@@ -12,6 +12,7 @@ from tests.cast import described, merchant, price, wine
 from tests.cellars.cast import bottle, cellar
 from tests.cellars.household.cast import browser
 from tests.cellars.my_wines.cast import note, page_of
+from winecellar.cellars.models import Bottle
 
 OWNER = "crowded"
 NAMES = {
@@ -35,6 +36,7 @@ def create() -> None:
     for listed in wines[::3]:
         bottle(listed, quantity=12, location="Garage", **mine)
     unlisted_year = bottle(vintage=1976, family_id=wines[0].family_id, on_order=6, **mine)
+    Bottle.objects.filter(pk=unlisted_year.pk).update(own_value=12345, own_currency="USD", drink_until=2100)
     note("Honey and saffron. " * 30, by=OWNER, **NAMES, vintage=2001, rating=90, in_stars=True)
     unlisted = note("Cherries", by=OWNER, name="Clos des Chouettes", producer="", rating=90, in_stars=True)
     pages = {

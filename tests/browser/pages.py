@@ -87,11 +87,10 @@ PAGES = [
     At("bottle-search", "/cellar/add?wine=montrose"),
     At("bottle-add-other", "/cellar/add/other"),
     At("bottle-add", "/cellar/add/{wine}"),
-    At("bottle", "/cellar/bottles/{bottle}"),
     At("bottle-edit", "/cellar/bottles/{bottle}/edit"),
     At("bottle-open", "/cellar/bottles/{bottle}/open"),
     At("photo-new", "/cellar/photos"),
-    At("photo", "/cellar/photos/{photo}"),
+    At("photo", "/cellar/photos/{photo}?vintage="),
     At("photo", "/cellar/photos/{waiting_photo}"),
     At("photo-add-other", "/cellar/photos/{photo}/add"),
     At("diary", "/cellar/diary"),
@@ -100,7 +99,7 @@ PAGES = [
     At("my-wine-add", "/cellar/wines/bottle/{bottle}/add"),
     At("my-wine-note", "/cellar/wines/bottle/{bottle}/note"),
     At("note-new", "/cellar/diary/new"),
-    At("my-wine", "/cellar/wines/bottle/{bottle}"),
+    At("my-wine", "/cellar/wines/bottle/{bottle}?photo={photo}"),
     At("cellar-matches", "/cellar/matches"),
     At("cellar-import", "/cellar/import"),
     At("import", "/cellar/imports/{preview}"),
@@ -123,7 +122,7 @@ PAGES = [
 ERRORS = {"404", "400"}
 # Not looked at, and why.
 NO_PAGES = {
-    "a redirect": {"account_logout", "shop"},
+    "a redirect": {"account_logout", "shop", "bottle"},
     "a file": {"account-data", "cellar-export", "feeds-openapi", "prices-csv", "mfa_download_recovery_codes"}
     | {"cellar-json", "departure-export"}
     | {"atom-feed", "picture", "manifest", "wine-suggestions", "photo-file", "bottle-picture", "bottle-picture-small"},

@@ -119,8 +119,8 @@ def photographs(page: Page) -> str:
         page.get_by_role("link", name="Photograph a label").click()
     label = as_file(draw_label(SAMPLE_LABEL))
     chooser.value.set_files({"name": "label.jpg", "mimeType": "image/jpeg", "buffer": label})
-    page.get_by_role("heading", name="Likely wines").wait_for()
-    return page.url.rpartition("/")[2]
+    other_wines = page.get_by_role("link", name="Wrong wine or year?").get_attribute("href") or ""
+    return other_wines.rpartition("/")[2].partition("?")[0]
 
 
 def a_waiting_photo(site: Site, user_id: int) -> int:

@@ -46,6 +46,13 @@ def test_the_first_screen_has_the_price_my_rating_my_bottles_and_the_actions(pho
     assert phone.evaluate(SIDEWAYS) is None
 
 
+def test_the_first_screen_says_what_my_bottle_is_worth_and_when_to_drink_it(phone, crowded):
+    phone.goto(crowded["pages"]["unlisted year"])
+    summary = phone.get_by_role("region", name="Summary")
+    for text in ("Worth $12,345.00", "your own estimate", "Ready to drink"):
+        expect(summary.get_by_text(text)).to_be_in_viewport(ratio=1)
+
+
 def test_alert_leads_to_the_price_field_of_a_vintage_that_is_not_listed(phone, crowded):
     phone.goto(crowded["pages"]["unlisted year"])
     phone.evaluate(AXE_SCRIPT)

@@ -98,13 +98,14 @@ def test_any_table_gives_a_plain_field_under_its_header() -> None:
 
 
 @pytest.mark.django_db
-def test_the_page_of_a_bottle_or_of_its_wine_shows_each_plain_field(client: Client) -> None:
+def test_the_wines_page_shows_each_plain_field(client: Client) -> None:
     texts = {field.name: getattr(OLD, field.name) for field in PLAIN_FIELDS}
     client.force_login(person("alice"))
     row = bottle(**texts)
-    assert texts.pop("grapes") in client.get(f"/cellar/wines/bottle/{row.pk}").text
-    page = client.get(f"/cellar/bottles/{row.pk}").content.decode()
-    assert [name for name, text in texts.items() if text not in page] == [], "Add it to cellar/bottle.html."
+    page = client.get(f"/cellar/wines/bottle/{row.pk}").text
+    assert [name for name, text in texts.items() if text not in page] == [], (
+        "Add it to cellar/wine_page/_purchase.html."
+    )
 
 
 @pytest.mark.parametrize(

@@ -57,7 +57,7 @@ def unlisted(**fields: Any) -> Bottle:
 
 
 def page_of(client: Client, row: Bottle) -> Page:
-    page = Page(client.get(f"/cellar/bottles/{row.pk}").content.decode())
+    page = Page(client.get(f"/cellar/wines/bottle/{row.pk}").content.decode())
     assert page.faults == []
     return page
 
@@ -73,13 +73,12 @@ def test_an_estimate_changes_the_total_only_while_its_owner_has_chosen_it(alice:
     listed(-1, "100"), listed(2, "140"), listed(8, "60")
     row = unlisted(quantity=2, paid="50")
     words = page_of(alice, row).words
-    of_wine = Page(alice.get(f"/cellar/wines/bottle/{row.pk}").text).words
-    assert f"{VINTAGE + 8} $60.00 {VINTAGE + 2} $140.00 {VINTAGE} Not listed I have 2 {VINTAGE - 1} $100.00" in of_wine
-    assert f"Estimate: $120.00 per bottle, going by {VINTAGE - 1} and {VINTAGE + 2}." in words
+    assert f"{VINTAGE + 8} $60.00 {VINTAGE + 2} $140.00 {VINTAGE} Not listed I have 2 {VINTAGE - 1} $100.00" in words
+    assert f"Estimate for the {VINTAGE}: $120.00 per bottle, going by {VINTAGE - 1} and {VINTAGE + 2}." in words
     assert sum_worth(cellar(), now=SLOT).value == 100
 
     words = take_estimate(alice, row)
-    assert "$120.00 per bottle. This is your own estimate." in words
+    assert "Worth $120.00 per bottle This is your own estimate." in words
     assert "Use as my estimate" not in words
     assert sum_worth(cellar(), now=SLOT).value == 240
 
@@ -122,7 +121,7 @@ def test_only_current_offers_that_count_for_the_reader_are_used(alice: Client) -
     Offer.objects.filter(wine=listed(-1, "10")).update(withdrawn_at=SLOT)
     listed(1, "20", by=abroad), listed(3, "100")
     words = page_of(alice, unlisted()).words
-    assert f"Estimate: $100.00 per bottle, going by {VINTAGE + 3}." in words
+    assert f"Estimate for the {VINTAGE}: $100.00 per bottle, going by {VINTAGE + 3}." in words
     assert "Use as my estimate" in words
 
 
@@ -131,9 +130,9 @@ def test_a_bottle_with_a_shop_price_or_of_another_size_gets_the_prices_but_no_es
     listed(1, "100")
     for row in (unlisted(size_ml=1500), bottle(listed(0, "130"), own_value="90")):
         words = page_of(alice, row).words
-        assert "$100.00" in alice.get(f"/cellar/wines/bottle/{row.pk}").text.partition("Vintages and sizes")[2]
-        assert "Estimate:" not in words
-    assert "The lowest shop price today is $130.00" in words
+        assert "$100.00" in words.partition("Vintages and sizes")[2]
+        assert "Estimate for" not in words
+    assert words.index("$130.00") < words.index("Worth $90.00 each (your estimate)") < words.index("Remove my estimate")
 
 
 @pytest.mark.slow
@@ -147,9 +146,11 @@ def test_a_wrong_amount_or_another_cellars_bottle_gets_no_estimate(alice: Client
 
 
 @pytest.mark.slow
-def test_a_bottles_page_begins_with_its_window_and_names_its_value_once(alice: Client) -> None:
-    row = bottle(own_value="70", drink_from=2000, drink_until=VINTAGE + 30)
+def test_a_wines_page_begins_with_its_value_and_window_and_names_each_once(alice: Client) -> None:
+    for place in ("Attic", "Hall"):
+        row = bottle(own_value="70", drink_from=2000, drink_until=VINTAGE + 30, location=place)
     words = page_of(alice, row).words
-    window = f"Ready to drink. Drinking window: 2000 to {VINTAGE + 30}."
-    assert f"{window} The wine’s page: prices, vintages and notes Value today $70.00" in words
-    assert words.count("$70.00") == 1
+    summary, _, _ = words.partition("Alert Add Drink Note")
+    for fact in ("$70.00", f"Ready to drink · 2000 to {VINTAGE + 30}"):
+        assert (summary.count(fact), words.count(fact)) == (1, 1)
+    assert words.index("Hall") < words.index("Attic"), "the bottles that were opened come first"

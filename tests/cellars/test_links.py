@@ -274,7 +274,7 @@ def test_one_click_accepts_a_guess_for_all_rows_with_that_label(alice: Client) -
     assert count_questions(cellar()) == 1
     assert "Review 1 possible match" in alice.get("/cellar").text
     assert "4 bottles" in alice.get("/cellar/matches").text
-    assert "Same wine" in alice.get(f"/cellar/bottles/{first.pk}").text
+    assert "Same wine" in alice.get(f"/cellar/wines/bottle/{first.pk}").text
     assert answer(alice, bobs, montrose, "yes").status_code == 404
 
     page = answer(alice, first, montrose, "yes", **{"from": "list"})
@@ -362,7 +362,7 @@ def test_a_guess_that_has_left_the_catalogue_is_not_shown(alice: Client) -> None
     montrose = appears()
     row = typed(MISSPELT)
     Wine.objects.filter(pk=montrose.pk).update(visibility=Wine.Visibility.PRIVATE)
-    for path in ("/cellar", "/cellar/matches", f"/cellar/bottles/{row.pk}"):
+    for path in ("/cellar", "/cellar/matches", f"/cellar/wines/bottle/{row.pk}"):
         assert "Montrose" not in alice.get(path).text
     assert count_questions(cellar()) == 0
 

@@ -151,7 +151,7 @@ def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice
     bottle(wine(), inside=cellar("bob"), location="Theirs")
     words = get(alice, "/wines/wn_4417").words
     assert "My last rating 95/100 for the 2010 In my cellar 3 bottles" in words
-    assert "My bottles 1990 · 1 × 75 cl Drink a bottle of Old Friend 1990 2010 · 2 × 75 cl · Attic, B2" in words
+    assert re.search("My bottles 2010 · 75 cl .*2 bottles · Attic, B2 Drink .* 1990 · 75 cl .*1 bottle Drink", words)
     assert "2010 · 95/100 Cedar" in words
     assert "Theirs" not in words
 
@@ -164,10 +164,10 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
     )  # fmt: skip
     details = {"name": "Montrose", "vintage": "2016", "paid": "100", "paid_currency": "USD"}
     post(alice, "/cellar/add/wn_4417", **DETAILS | details)
-    page = get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    page = get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/edit")
     gain = "You paid $200.00 Difference +$20.00 (10%)"
     worth = f"$220.00 2 bottles at shop prices Bottles 2 {gain}"
-    assert f"$220.00 {gain}" in page.words
+    assert re.search(r"Value and history \$220.00 .*\$200.00 .*\+\$20.00 \(10%\)", page.words)
     assert worth in get(alice, "/cellar/value").words
     Bottle.objects.all().delete()
     upload(alice, inventory("1", "2", NativePrice="100", NativePriceCurrency="USD"))
@@ -198,7 +198,8 @@ def test_past_values_are_marked_if_a_part_was_converted(alice: Client, today: An
         "≈ $55.00",
         "$50.00",
     ]
-    assert [row[-1] for row in get(alice, f"/cellar/bottles/{mine.pk}").table("Based on")] == ["≈ $55.00", "$50.00"]
+    past_values = get(alice, f"/cellar/bottles/{mine.pk}/edit").table("Based on")
+    assert [row[-1] for row in past_values] == ["≈ $55.00", "$50.00"]
 
 
 @pytest.mark.slow
@@ -226,26 +227,18 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         purchased_on="2019-05-04", store="Auction", drink_until=2040, note="From Anna",
     )  # fmt: skip
     load_rates(nights[0], USD="1.10")
-    page = get(alice, f"/cellar/bottles/{montrose.pk}")
+    page = get(alice, f"/cellar/bottles/{montrose.pk}/edit")
     assert page.table("Based on") == [
         [nights[1], "lowest shop price", "$100.00"],
         [nights[2], "lowest shop price", "$100.00"],
     ]
-    assert "Drinking window: 2000 to 2040." in page.words
+    assert (page.facts["You paid"], page.facts["Difference"]) == ("$297.00", "+$63.00 (21%)")
     of_wine = get(alice, f"/cellar/wines/bottle/{montrose.pk}").words
     assert "· Red ·" in of_wine
+    assert "Ready to drink · 2000 to 2040" in of_wine
     assert "Grapes: Cabernet Sauvignon, Merlot, going by its name and origin." in of_wine
-    assert "$120.00 per bottle. This is your own estimate." in page.words
-    assert page.facts == {
-        "You paid": "$297.00",
-        "Difference": "+$63.00 (21%)",
-        "Price per bottle": "€90.00",
-        "Location": "Cellar",
-        "Bin": "A1",
-        "Bought on": "2019-05-04",
-        "Bought at": "Auction",
-        "Remark": "From Anna",
-    }
+    assert "Worth $120.00 each (your estimate) 3 bottles · Cellar, A1 Paid €90.00 each at Auction on May 4" in of_wine
+    assert "From Anna" in of_wine
 
 
 @pytest.mark.slow
@@ -308,7 +301,7 @@ def test_changing_the_currency_converts_every_amount(
     assert re.findall(r"\$[0-9.]+", page.words) == []
     assert "≈ €55.00 ($110.00) each" in get(alice, "/cellar").words
     montrose = full.bottles.get(name="Ch. Montrose")
-    page = get(alice, f"/cellar/bottles/{montrose.pk}")
+    page = get(alice, f"/cellar/bottles/{montrose.pk}/edit")
     assert [row[-1] for row in page.table("Based on")] == ["≈ €50.00", "≈ €50.00"]
     assert re.findall(r"\$[0-9]+", page.words) == ["$110"]
     assert person("alice").currency == "EUR"
@@ -375,7 +368,7 @@ def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     assert "No wines match. Add it yourself" in get(alice, "/cellar/add?wine=zzz").words
     assert get(alice, "/cellar/add/other?name=zzz").all("input")
     post(alice, "/cellar/add/other", **DETAILS)
-    assert "Find this wine" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}").words
+    assert "Find this wine" in get(alice, f"/cellar/wines/bottle/{Bottle.objects.get().pk}").words
     assert Bottle.objects.get().wine is None
     assert alice.get("/cellar/add/wn_none").status_code == 404
 
@@ -384,11 +377,9 @@ def test_a_bottle_with_a_short_name_leads_to_the_listed_vintages(alice: Client) 
     wine(name="Cristal Brut", producer="Louis Roederer", vintage=2008)
     search_index.rebuild()
     cristal = bottle(name="Cristal", vintage=2010)
-    links = [link["href"] for link in get(alice, f"/cellar/bottles/{cristal.pk}").all("a")]
-    (search,) = [link for link in links if link.startswith("/wines?q=")]
-    words = get(alice, search).words
-    assert "We don’t have the 2010 vintage." in words
-    assert "Cristal Brut 2008" in words
+    links = [link["href"] for link in get(alice, f"/cellar/wines/bottle/{cristal.pk}").all("a")]
+    (search,) = [link for link in links if link.endswith("/wine")]
+    assert "Cristal Brut Louis Roederer · Shops list 2008" in get(alice, search).words
 
 
 @pytest.mark.parametrize(("quantity", "on_order", "is_advised"), [(1, 0, True), (0, 1, True), (0, 0, False)])
@@ -396,7 +387,7 @@ def test_finished_bottles_get_no_advice_to_drink_them(
     alice: Client, quantity: int, on_order: int, is_advised: bool
 ) -> None:
     row = bottle(quantity=quantity, on_order=on_order, drink_until=2001)
-    assert ("Drinking window" in get(alice, f"/cellar/bottles/{row.pk}").words) is is_advised
+    assert ("Overdue · until 2001" in get(alice, f"/cellar/wines/bottle/{row.pk}").words) is is_advised
 
 
 @pytest.mark.cases(8)
@@ -480,7 +471,7 @@ def test_bottles_are_edited_moved_drunk_and_deleted(alice: Client) -> None:
         in post(alice, f"{here}/consume", quantity="2", how="drunk", on=timezone.now().date(), note="Superb").words
     )
     gone = Consumption.objects.get()
-    assert "Superb" in get(alice, here).words
+    assert "Superb" in get(alice, f"/cellar/wines/bottle/{one.pk}").words
     assert "The bottles are back in your cellar." in post(alice, f"/cellar/consumed/{gone.pk}/undo").words
     assert list(Bottle.objects.order_by("id").values_list("quantity", "location")) == [(3, "Hall"), (1, "Attic")]
     assert "The bottles were deleted." in post(alice, f"{here}/remove").words
@@ -506,18 +497,20 @@ def test_an_invalid_action_shows_an_error_and_changes_nothing(
 
 
 @pytest.mark.slow
-def test_a_bottles_page_shows_its_value_with_source_and_date(alice: Client, full: Cellar, today: Any) -> None:
-    montrose, talbot, anon = (full.bottles.get(name=name) for name in ("Ch. Montrose", "Talbot", "Anon"))
-    words = get(alice, f"/cellar/bottles/{montrose.pk}").words
-    assert "$110.00" in words
-    assert "$100.00" in words
-    assert "This is the lowest shop price today." in words
-    assert "This is the price you paid." in get(alice, f"/cellar/bottles/{talbot.pk}").words
-    assert "We have no price for this wine yet." in get(alice, f"/cellar/bottles/{anon.pk}").words
+def test_a_wines_page_shows_its_value_with_source_and_date(alice: Client, full: Cellar, today: Any) -> None:
+    montrose, talbot, anon = (
+        f"/cellar/wines/bottle/{full.bottles.get(name=name).pk}" for name in ("Ch. Montrose", "Talbot", "Anon")
+    )
+    assert "$110.00" in get(alice, montrose).words
+    assert "Worth" not in get(alice, montrose).words, "the shop's price is its value"
+    assert "Worth $50.00 per bottle This is the price you paid. No shop price" in get(alice, talbot).words
+    assert "We have no price for these bottles yet." in get(alice, anon).words
     last_seen = today - timedelta(days=40)
     Offer.objects.update(occurred_at=last_seen, seen_at=last_seen, withdrawn_at=last_seen)
     night(today - timedelta(days=3))
-    assert "last shop price, 37 days ago" in get(alice, f"/cellar/bottles/{montrose.pk}").words
+    assert "This is the last shop price, from 40 days ago." in get(alice, montrose).words
+    edit = f"/cellar/bottles/{full.bottles.get(name='Ch. Montrose').pk}/edit"
+    assert "last shop price, 37 days ago" in get(alice, edit).words
 
 
 # --- What I drank ----------------------------------------------------------------------------------------------
@@ -881,7 +874,7 @@ def test_a_stranger_signs_in_first_and_comes_back(path: str) -> None:
 def test_what_people_write_is_escaped(alice: Client, today: Any) -> None:
     bottle(name="<script>alert(1)</script>", region='"><img src=x>', location="{{7*7}}", quantity=2)
     night(today)
-    for path in ("/cellar", f"/cellar/bottles/{Bottle.objects.get().pk}"):
+    for path in ("/cellar", f"/cellar/wines/bottle/{Bottle.objects.get().pk}"):
         page = get(alice, path)
         assert [each["src"] for each in page.all("script")] == SCRIPTS
         assert "49" not in page.words.split()

@@ -151,7 +151,7 @@ def test_pages_read_growing_tables_by_index() -> None:
         "/cellar?q=montrose",
         "/cellar/move?bottles={bottle}",
         "/cellar/value",
-        "/cellar/bottles/{bottle}",
+        "/cellar/bottles/{bottle}/edit",
         "/cellar/diary",
         "/cellar/wines/bottle/{bottle}",
         "/cellar/household",

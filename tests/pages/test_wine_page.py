@@ -413,10 +413,10 @@ def test_my_own_bottles_are_on_the_page_and_nobody_elses(as_alice: Client, stran
     mine = bottle(wine(), inside=cellar_of("alice"), quantity=7)
     bottle(wine(), inside=cellar_of("bob"), quantity=5)
     seen = page(as_alice)
-    assert "My bottles 2016 · 7 × 75 cl" in seen.words.replace("\u00a0", " ")
-    assert f"/cellar/bottles/{mine.pk}" in [link["href"] for link in seen.all("a")]
-    assert "5 ×" not in seen.words
-    assert "×" not in words(stranger)
+    assert "My bottles 2016 · 75 cl 7 bottles" in seen.words
+    assert f"/cellar/bottles/{mine.pk}/edit" in [link["href"] for link in seen.all("a")]
+    assert "5 bottles" not in seen.words
+    assert "7 bottles" not in words(stranger)
 
 
 @pytest.mark.usefixtures("cellar")

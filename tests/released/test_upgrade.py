@@ -461,7 +461,7 @@ def test_its_alerts_remember_what_they_have_reported_and_go_on(upgraded: Values,
 def test_its_people_find_their_alerts_notes_and_order(
     upgraded: Values, user: str, address: str, texts: list[str]
 ) -> None:
-    page = signed_in(user).get(address).content.decode()
+    page = signed_in(user).get(address, follow=True).content.decode()
     assert [text for text in texts if text not in page] == []
 
 
@@ -569,7 +569,7 @@ def test_its_alerts_of_each_kind_remember_what_they_have_reported_and_go_on(
         (ALICE, "/alerts", ["falcorosso barolo or barbaresco -riserva", "Snoozed until"]),
         (CHARLIE, "/alerts", ["Weingut Ostrau Blaufränkisch", "No prices from 127.0.0.1", "10% less", "New low"]),
         (ALICE, "/cellar/diary", ["Needs time", "4.5 stars", "With friends", "Liked", "Didn’t like", "Flawed bottle"]),
-        (PERSON, "/cellar/bottles/22", ["no shop lists your vintage"]),
+        (PERSON, "/cellar/bottles/22", ["No shop lists this vintage", "Matched to"]),
         (PERSON, "/cellar/bottles/24", ["91/100"]),
         (PERSON, "/cellar/bottles/27", ["Alice", "Needs time"]),
     ],
@@ -577,7 +577,7 @@ def test_its_alerts_of_each_kind_remember_what_they_have_reported_and_go_on(
 def test_its_people_find_their_alerts_bottles_and_likes(
     upgraded: Values, without_pauses: None, user: str, address: str, texts: list[str]
 ) -> None:
-    page = signed_in(user).get(address).content.decode()
+    page = signed_in(user).get(address, follow=True).content.decode()
     assert [text for text in texts if text not in page] == []
 
 

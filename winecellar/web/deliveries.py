@@ -42,7 +42,7 @@ def purchase_arrived(request: HttpRequest, pk: int) -> HttpResponse:
         messages.error(request, str(error))
         return redirect("purchase", pk=pk)
     messages.success(request, labels.RECEIVED.format(bottles=bottle_count(purchase.quantity)))
-    return redirect("bottle", pk=bottle.pk)
+    return redirect("my-wine", "bottle", bottle.pk)
 
 
 def _details(purchase: Purchase) -> dict[str, Any]:

@@ -146,7 +146,7 @@ def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
     cellar().bottles.update(rating=85)
     opens(bob, cellar().bottles.get(), "Lovely")
     erase_account(user=person("bob"))
-    assert "Rating 85/100 · Former member" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Former member 85/100 A present" in get(alice, f"/cellar/wines/bottle/{Bottle.objects.get().pk}")
     assert list(Bottle.objects.values_list("name", "note", "author")) == [("Pommard", "A present", None)]
     assert list(Consumption.objects.values_list("note", "author")) == [("Lovely", None)]
     assert [author.name for author in Author.objects.all()] == ["Ali"]
@@ -165,7 +165,7 @@ def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: b
     erase_account(user=person())
     assert (cellar("bob"), cellar("bob").drink_reminder) == (shared, True)
     assert Valuation.objects.get(cellar=shared).value == 40
-    assert "Remark From my father · Former member" in get(charlie, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Former member From my father" in get(charlie, f"/cellar/wines/bottle/{Bottle.objects.get().pk}")
     assert "Bobby · Owner Charlieby (you)" in get(charlie, "/cellar/household")
     assert not Invitation.objects.exists()
 
@@ -301,7 +301,7 @@ def test_postgres_deletes_the_household_rows_of_a_user_and_their_notes_stay_read
     member()
     link()
     erase_by_sql(person("bob"))
-    assert "Remark A present · Former member" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Former member A present" in get(alice, f"/cellar/wines/bottle/{Bottle.objects.get().pk}")
     erase_by_sql(person())
     assert [model for model in (User, Author, Departure, Invitation, Membership) if model.objects.exists()] == []
 

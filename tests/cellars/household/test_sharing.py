@@ -42,11 +42,12 @@ def applies(client: Client, **choices: str) -> Import:
 def test_a_member_sees_and_changes_the_same_bottles_and_a_stranger_none(alice: Client) -> None:
     montrose = bottle(wine(), quantity=3, location="Under the stairs", drink_from=2000)
     bob = member()
-    for path in ("/", "/cellar", f"/cellar/bottles/{montrose.pk}"):
+    for path in ("/", "/cellar", f"/cellar/wines/bottle/{montrose.pk}"):
         assert "Montrose" in get(bob, path)
     assert "Under the stairs" in get(bob, "/wines/wn_4417")
     post(bob, "/cellar/add/other", **DETAILS)
     assert "Pommard" in get(alice, "/cellar")
+    assert bob.get(f"/cellar/bottles/{montrose.pk}")["Location"] == f"/cellar/wines/bottle/{montrose.pk}"
     assert browser("charlie").get(f"/cellar/bottles/{montrose.pk}").status_code == 404
 
 
@@ -60,20 +61,20 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
     assert "· Bobby Open now" in diary
     assert "· Ali Still closed" in diary
     assert "Still closed" not in get(bob, "/cellar/diary?q=bobby")
-    assert "Remark From my father · Ali" in get(bob, f"/cellar/bottles/{montrose.pk}")
+    assert "Ali 2016 From my father" in get(bob, f"/cellar/wines/bottle/{montrose.pk}")
     assert "Bobby" in get(alice, "/wines/wn_4417")
-    for path in ("/cellar/diary", f"/cellar/bottles/{montrose.pk}", "/cellar/household", "/cellar/settings"):
+    for path in ("/cellar/diary", f"/cellar/wines/bottle/{montrose.pk}", "/cellar/household", "/cellar/settings"):
         assert "alice" not in bob.get(path).text.lower()
         assert "bob@" not in alice.get(path).text
 
 
 @pytest.mark.slow
 def test_the_page_of_shared_bottles_says_who_added_them(alice: Client) -> None:
-    montrose = f"/cellar/bottles/{bottle().pk}"
+    montrose = f"/cellar/bottles/{bottle().pk}/edit"
     assert "Added by" not in get(alice, montrose)
     bob = member()
     post(bob, "/cellar/add/other", **DETAILS)
-    assert "Added by Bobby" in get(bob, f"/cellar/bottles/{Bottle.objects.latest('pk').pk}")
+    assert "Added by Bobby" in get(bob, f"/cellar/bottles/{Bottle.objects.latest('pk').pk}/edit")
     assert "Added by Ali" in get(bob, montrose)
 
 
@@ -226,7 +227,7 @@ def test_a_member_copies_their_own_bottles_once_and_keeps_them(alice: Client) ->
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", ["/cellar/household", "/cellar/diary", "/cellar/bottles/{bottle}"])
+@pytest.mark.parametrize("path", ["/cellar/household", "/cellar/diary", "/cellar/wines/bottle/{bottle}"])
 def test_more_members_need_no_more_queries(alice: Client, path: str) -> None:
     shared, counts = bottle(quantity=6), []
     for name in ("bob", "charlie"):

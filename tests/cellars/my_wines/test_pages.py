@@ -1,5 +1,6 @@
 """Each wine of a household has one page, which the search and the camera lead to."""
 
+import re
 from datetime import date
 
 import pytest
@@ -40,14 +41,13 @@ def test_the_page_has_all_vintages_and_each_members_notes(alice):
     bobs = note("Too light", by="bob", vintage=2017, rating=70, in_stars=True, on=date(2024, 5, 1))
     page = get(bob, page_of(older))
     assert "In my cellar 3 bottles" in page
-    assert "2019 · 2 × 75 cl · Garage" in page
-    assert "2020 · 1 × Magnum" in page
+    assert re.search("My bottles 2019 · 75 cl 2 bottles · Garage .* 2020 · Magnum, 1.5 l .*1 bottle Drink", page)
     assert "Bobby 2017 · 3.5 stars Too light Edit" in page
     assert "Ali 2019 Cherries Add your own note" in page
     assert "Finished bottles 2012 · 75 cl" in page
     assert "A gift" in page
     assert "2018" not in page
-    assert get(bob, page_of(bobs)).split("Vintages and sizes")[1] == page.split("Vintages and sizes")[1]
+    assert get(bob, page_of(bobs)).split(" Notes ")[1] == page.split(" Notes ")[1]
 
 
 @pytest.mark.slow
@@ -152,17 +152,18 @@ def test_the_camera_finds_the_next_vintage_of_a_wine_that_i_drank(alice):
     listed("Domaine Lapierre: Morgon", "Claude Ramonet: Côte de Beaune", "Château Thivin: Côte de Brouilly")
     assert "No wine found" in get(alice, photograph(alice, LABEL))
     note("Do not buy again", vintage=2020, rating=40, in_stars=True)
-    response = alice.get(photograph(alice, LABEL))
-    assert len(response.context["matches"]) == 1
-    page = get(alice, response.request["PATH_INFO"])
-    assert "Likely wines" in page
-    assert "On the 2020: 2 stars Do not buy again" in page
+    address = photograph(alice, LABEL)
+    assert len(alice.get(f"{address}?vintage=").context["matches"]) == 1
+    page = get(alice, alice.get(address)["Location"])
+    assert "Jean Foillard Morgon Côte du Py 2021" in page
+    assert "My last rating 2 stars for the 2020" in page
+    assert "Do not buy again" in page
 
 
 @pytest.mark.slow
 def test_the_camera_shows_a_listed_wine_once_with_my_note(alice):
     opens(alice, bottle(sold("2016", "154.00"), name="Montrose", vintage=2016), "Cedar")
-    page = get(alice, photograph(alice))
+    page = get(alice, f"{photograph(alice)}?vintage=2016")
     assert page.count("Cedar") == page.count("$154.00") == 1
 
 
@@ -170,7 +171,7 @@ def test_the_camera_shows_a_listed_wine_once_with_my_note(alice):
 def test_my_wine_does_not_come_before_one_that_fits_the_label_better(alice):
     listed("Château Belcastel: Le Petit Belcastel Tourvieille")
     note("Cedar", name="Château Belcastel", producer="")
-    page = get(alice, photograph(alice, "*LE PETIT BELCASTEL|*Tourvieille|-Château Belcastel"))
+    page = get(alice, photograph(alice, "*LE PETIT BELCASTEL|*Tourvieille|-Château Belcastel") + "?vintage=")
     assert page.index("Le Petit Belcastel Tourvieille 2016") < page.index("Cedar")
 
 

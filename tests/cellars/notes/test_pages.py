@@ -61,7 +61,7 @@ def test_a_partners_rating_stands_beside_mine(alice):
     page = post(bob, f"/cellar/diary/{entry.pk}", on="2024-03-01", rating="70")
     assert "Bobby 2015 · 70/100" in page
     assert "Ali 2015 · 93/100 Firm" in page
-    assert "Note · Bobby · 70/100" in get(alice, f"/cellar/bottles/{held.pk}")
+    assert "Bobby 2015 · 70/100" in get(alice, f"/cellar/wines/bottle/{held.pk}")
     assert Bottle.objects.get().quantity == 1
     as_bob = services.get_or_create_cellar(user_id=person("bob").pk, now=SLOT)
     with pytest.raises(services.CellarRefusedError, match="Only Ali"):

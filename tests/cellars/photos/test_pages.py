@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 from datetime import timedelta
 
 import pytest
@@ -18,6 +19,7 @@ from tests.cast import person, price, wine
 from tests.cellars.cast import bottle, cellar
 from tests.cellars.household.cast import DETAILS, browser, get, member, post, read
 from tests.cellars.photos.cast import BLANK, READING, indexed, photograph, reading, upload
+from tests.cellars.wine_page.test_page import action
 from winecellar.accounts.personal_data import erase_account, export
 from winecellar.cellars.models import Bottle, BottlePhoto, Consumption, LabelPhoto
 from winecellar.cellars.photos import reader, services
@@ -48,24 +50,37 @@ def kept(client):
 
 
 @pytest.mark.slow
-def test_the_labels_vintage_is_shown_with_its_price_and_my_bottles(alice, montrose):
-    bottle(montrose, quantity=2, location="Garage")
+def test_a_sure_photo_opens_the_labels_vintage_with_its_price_and_my_bottles(alice, montrose):
+    mine = bottle(montrose, quantity=2, location="Garage")
     bottle(wine("2015"))
-    page = get(alice, photograph(alice))
-    assert "Likely wines" in page
-    assert "Ch. Montrose 2016" in page
-    assert "$154.00" in page
-    assert "$120.00" not in page
-    assert "In your cellar: 3 bottles 2016 · 2 × 75 cl · Garage Drink one" in page
+    address = photograph(alice)
+    response = alice.get(address, follow=True)
+    assert re.search(r"Keep photo Ch. Montrose 2016 [^$]*\$154.00 .* 2 bottles · Garage", read(response))
+    assert f'action="{address}/keep/{mine.pk}"' in response.text
+    assert f'href="{address}?vintage=2016"' in response.text
+    assert address not in member().get(response.redirect_chain[0][0]).text
+    assert f"/cellar/bottles/{mine.pk}/large.webp" in alice.post(f"{address}/keep/{mine.pk}", follow=True).text
 
 
 @pytest.mark.slow
-def test_the_vintage_can_be_corrected_and_a_missing_one_is_named(alice, montrose):
+def test_the_vintage_can_be_corrected_and_a_missing_one_has_no_price(alice, montrose):
     address = photograph(alice)
-    assert "$120.00" in get(alice, f"{address}?vintage=2015")
-    assert "Another vintage: no shop lists the 2009." in get(alice, f"{address}?vintage=2009")
-    assert "Vintages: 2015, 2016" in get(alice, f"{address}?vintage=")
+
+    def open_first(vintage):
+        return get(alice, alice.get(f"{address}?vintage={vintage}").context["matches"][0].url)
+
+    assert re.search(r"Ch. Montrose 2015 [^$]*\$120.00", open_first(2015))
+    assert re.search(r"Ch. Montrose 2009 [^$]*No shop price", open_first(2009))
+    assert "2015, 2016" in get(alice, f"{address}?vintage=")
     assert "Enter a year" in get(alice, f"{address}?vintage=old")
+
+
+@pytest.mark.slow
+def test_bottles_that_are_added_from_the_wines_page_keep_the_photo(alice, montrose):
+    form = action(alice, alice.get(photograph(alice))["Location"], "Add")
+    assert "Keep the photo" in get(alice, form)
+    post(alice, form, **DETAILS, vintage="2016", keeps_photo="on")
+    assert BottlePhoto.objects.get().bottle.wine == montrose
 
 
 @pytest.mark.slow
@@ -87,20 +102,22 @@ def test_a_bottle_of_an_unlisted_vintage_gets_no_other_vintages_wine(alice, mont
 
 
 @pytest.mark.slow
-def test_one_tap_opens_a_bottle_that_no_shop_sells(alice):
+def test_a_photo_leads_to_drinking_a_bottle_that_no_shop_sells(alice):
     mine = bottle(name="Hügelglück", producer="Zwirbel", quantity=2)
-    page = alice.get(photograph(alice, "*ZWIRBEL|Hugelgluck"))
-    assert f'formaction="/cellar/bottles/{mine.pk}/open"' in page.text
-    post(alice, f"/cellar/bottles/{mine.pk}/open", on=page.context["today"], vintage="", keeps_photo="on")
+    assert (
+        f'href="/cellar/bottles/{mine.pk}/open"'
+        in alice.get(photograph(alice, "*ZWIRBEL|Hugelgluck"), follow=True).text
+    )
+    post(alice, f"/cellar/bottles/{mine.pk}/open", on="2024-03-01", vintage="", keeps_photo="on")
     assert Consumption.objects.get().bottle == mine
 
 
 @pytest.mark.slow
 def test_a_barcode_finds_its_size(alice, montrose):
     indexed(wine("magnum", size_ml=1500, gtin="04006381333931"))
-    page = get(alice, photograph(alice, barcode="4006381333931"))
-    assert "The first wine has the barcode" in page
-    assert "Magnum" in page
+    address = photograph(alice, barcode="4006381333931")
+    assert "The first wine has the barcode" in get(alice, f"{address}?vintage=2016")
+    assert alice.get(address, follow=True).context["wine"].pk == "wn_magnum"
 
 
 @pytest.mark.slow
@@ -209,7 +226,7 @@ def test_a_photo_is_seen_by_its_sender_and_a_picture_by_the_household(alice):
     bob, charlie, picture = member(), browser("charlie"), f"/cellar/bottles/{mine.pk}/large.webp"
     assert [client.get(picture).status_code for client in (alice, bob, charlie, Client())] == [200, 200, 404, 302]
     assert "no-store" in alice.get(picture)["Cache-Control"]
-    for path in (address, f"{address}/large.webp"):
+    for path in (f"{address}?vintage=", f"{address}/large.webp"):
         assert [client.get(path).status_code for client in (alice, bob)] == [200, 404]
     assert bob.post(f"{address}/keep/{mine.pk}").status_code == 404
     assert charlie.post(f"{photograph(charlie)}/keep/{mine.pk}").status_code == 404

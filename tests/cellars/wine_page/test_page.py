@@ -11,11 +11,12 @@ from django.utils import timezone
 from pricing.currencies.display_currency import current_reader
 from tests.cast import person, wine
 from tests.cellars.cast import bottle
-from tests.cellars.household.cast import browser, get, member, opens, read
+from tests.cellars.household.cast import browser, get, member
 from tests.cellars.my_wines.cast import MORGON, note, page_of
 from tests.cellars.my_wines.test_pages import sold
+from winecellar.cellars.models import Bottle
 from winecellar.cellars.user_cellars import find_cellar
-from winecellar.cellars.wine_page.subject import open_listed
+from winecellar.cellars.wine_page.subject import WineRequest, open_listed
 
 pytestmark = pytest.mark.slow
 MONTROSE = {"name": "Ch. Montrose", "producer": "Château Montrose"}
@@ -65,7 +66,7 @@ def test_a_vintage_that_only_i_have_shows_another_years_price_only_beside_that_y
 def test_the_private_wine_of_a_pasted_page_has_my_bottles_of_its_name(db, name, quantity):
     bottle(**MONTROSE, vintage=2016, quantity=3)
     private = wine(name=name, visibility="private")
-    subject = open_listed(private, find_cellar(person().pk), shopper=current_reader(), now=timezone.now())
+    subject = open_listed(private, WineRequest(find_cellar(person().pk), current_reader(), timezone.now()))
     assert subject.opened_quantity == quantity
 
 
@@ -80,18 +81,34 @@ def test_the_actions_begin_with_the_open_vintage(alice):
             assert str(form["vintage"].value()) == str(row.vintage), name
 
 
-def test_a_bottles_page_leaves_other_vintages_and_other_notes_to_the_wines_page(alice):
-    sold("2015", "120.00", vintage=2015)
-    held = bottle(sold("2016", "154.00"), quantity=2, paid="99", store="Corner shop")
-    opens(alice, held)
-    note("Cedar", **MONTROSE, vintage=2016)
-    response = alice.get(f"/cellar/bottles/{held.pk}")
-    page = read(response)
-    assert "Bought at Corner shop Price per bottle $99.00" in page
-    assert "1 bottle · Drunk" in page
-    assert "Cedar" not in page
-    assert "$120.00" not in page
-    assert f'href="{page_of(held)}"' in response.text
+def test_a_purchase_is_a_line_and_its_address_and_actions_lead_to_the_wine(alice):
+    held = bottle(sold("2016", "154.00"), quantity=2, on_order=1, paid="99", store="Corner shop", location="Hall")
+    address = f"/cellar/bottles/{held.pk}"
+    assert "2 bottles · Hall and 1 on the way Paid $99.00 each at Corner shop It arrived" in get(alice, page_of(held))
+    assert alice.get(address)["Location"] == page_of(held)
+    fields = {"quantity": "1", "location": "Attic", "currency": "USD", "wine": "wn_2016", "answer": "no"}
+    for name in ("receive", "move", "estimate", "wine", "guess", "delete-photo"):
+        assert alice.post(f"{address}/{name}", fields)["Location"] == page_of(held), name
+    moved = Bottle.objects.get(location="Attic")
+    assert alice.post(f"{address}/remove")["Location"] == page_of(moved)
+    assert alice.post(f"/cellar/bottles/{moved.pk}/remove")["Location"] == "/cellar"
+
+
+def test_a_value_from_another_size_says_so(alice):
+    page = get(alice, page_of(bottle(sold("2016", "154.00"), size_ml=1500)))
+    assert "Worth $308.00 per bottle We adjusted this from the price of 75 cl (lowest shop price). No shop" in page
+
+
+def test_an_address_can_ask_for_a_bottling_that_nobody_has(alice):
+    sold("2016", "154.00")
+    address = "/wines/wn_2016?vintage=2009"
+    page = get(alice, address)
+    assert "Ch. Montrose 2009" in page
+    assert "No shop lists this vintage in this size. For sale instead: 2016 at $154.00" in page
+    assert action(alice, address, "Add") == "/cellar/add/wn_2016?vintage=2009&size=750"
+    assert 'action="/wines/wn_2016?vintage=2009&amp;size=750#watch"' in alice.get(address).text
+    for client, query in ((Client(), "vintage=2009"), (alice, "vintage=9&size=1&photo=x"), (alice, "vintage=²")):
+        assert "Ch. Montrose 2016" in get(client, f"/wines/wn_2016?{query}")
 
 
 @pytest.mark.usefixtures("stopped_clock")

@@ -297,7 +297,7 @@ class MoveRowsForm(forms.Form):
 
 
 class EstimateForm(forms.Form):
-    """The estimate that a bottle's page has offered. Without an amount, the owner's estimate is removed."""
+    """The estimate that a wine's page has offered. Without an amount, the owner's estimate is removed."""
 
     amount = forms.DecimalField(required=False, min_value=CENT, max_value=LARGEST_PRICE, decimal_places=2)
     currency = currency_field("Currency")

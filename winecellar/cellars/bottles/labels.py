@@ -16,7 +16,7 @@ DRINK_WINDOWS = {
 }
 DRINK_SOON = "drink soon"
 SUGGESTED = "{window} (suggested)"
-# On a bottle's page, before its years.
+# On a wine's page, before its years.
 DRINK_STATES = {
     DrinkWindowState.EARLY: "Not ready yet",
     DrinkWindowState.NOW: "Ready to drink",

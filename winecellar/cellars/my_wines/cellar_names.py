@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from django.db.models import Q
-from django.urls import reverse
 
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.names.display_names import with_producer
@@ -55,10 +54,6 @@ class MyWine:
     @property
     def title(self) -> str:
         return with_producer(self.label.name, self.label.producer)
-
-    @property
-    def url(self) -> str:
-        return reverse("my-wine", args=self.anchor)
 
 
 class OwnedWines(NamedTuple):

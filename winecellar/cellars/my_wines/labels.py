@@ -9,14 +9,18 @@ from winecellar.cellars.notes.selectors import WineNote
 from winecellar.templatetags.cellar import bottle_count
 
 MAX_SUMMARY_LENGTH = 160
+MAX_NAMED_YEARS = 5
 IN_CELLAR = "{bottles} in your cellar"
 ON_ORDER = "{bottles} on the way"
 NONE_IN_CELLAR = "None in your cellar"
 
 
 def describe_held(record: WineRecord) -> str:
+    """Returns, for example, “5 bottles in your cellar: 2005, 2010”."""
     if record.quantity:
-        return IN_CELLAR.format(bottles=bottle_count(record.quantity))
+        held = IN_CELLAR.format(bottles=bottle_count(record.quantity))
+        years = dict.fromkeys(bottle.vintage_label for bottle in record.bottles if bottle.quantity)
+        return held if "" in years or len(years) > MAX_NAMED_YEARS else f"{held}: {', '.join(years)}"
     if record.on_order:
         return ON_ORDER.format(bottles=bottle_count(record.on_order))
     return NONE_IN_CELLAR

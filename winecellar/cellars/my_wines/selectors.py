@@ -5,8 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from django.urls import reverse
+
+from pricing.names.bottle_sizes import BOTTLE_ML
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines.cellar_names import MyWine
+from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, Row
 from winecellar.cellars.notes.selectors import NotesByRow, WineNote, find_last_rating, list_last_notes, load_notes
 
 
@@ -18,6 +22,24 @@ class WineRecord:
     bottles: list[Bottle]
     finished: list[Bottle]
     notes: list[WineNote]
+
+    @property
+    def all_bottles(self) -> list[Bottle]:
+        return [*self.bottles, *self.finished]
+
+    @property
+    def main_row(self) -> Row | None:
+        """Returns where the wine's page opens: at the oldest vintage in stock, or else at the latest note."""
+        held = sorted(self.bottles, key=lambda bottle: (not bottle.quantity, bottle.size_ml != BOTTLE_ML))
+        rows = [(BOTTLE, bottle.pk) for bottle in held]
+        rows += [(BOTTLE, note.bottle_id) if note.bottle_id else (NOTE, note.entry_id or 0) for note in self.notes]
+        rows += [(BOTTLE, bottle.pk) for bottle in self.finished]
+        return rows[0] if rows else None
+
+    def link(self, **query: str | int | None) -> str:
+        """Returns the address of the wine's page, with those parameters that have a value."""
+        stated = {name: value for name, value in query.items() if value}
+        return reverse("my-wine", args=self.main_row or self.wine.anchor, query=stated)
 
     @property
     def quantity(self) -> int:

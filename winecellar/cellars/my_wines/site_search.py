@@ -9,8 +9,10 @@ from django.db.models import Case, Max, Min, Q, When
 
 from pricing.callbacks import FoundOwnWine, OwnMatches
 from pricing.models import Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.search import keywords
 from pricing.search.documents import STYLE_MARK
+from winecellar.cellars.bottles.typed_names import TypedName, split_name
 from winecellar.cellars.models import Cellar, RowFacts
 from winecellar.cellars.my_wines import labels
 from winecellar.cellars.my_wines.cellar_names import CellarNames
@@ -48,11 +50,15 @@ class HouseholdWines:
         found = CellarSearch(self._cellar, is_unfinished=is_unfinished).find(text, among=rows)
         return OwnMatches(_list_best(found, limit=NAMES_PER_WINE * limit), found.corrected, found.is_partial)
 
-    def describe(self, rows: Sequence[Row], listed: Sequence[Wine]) -> list[FoundOwnWine]:
+    def describe(self, rows: Sequence[Row], listed: Sequence[Wine], *, text: str) -> list[FoundOwnWine]:
         owned = self._names.find(rows=rows, listed=listed)
         matching = list(owned.by_row.values())
         wines = list(dict.fromkeys([*matching, *owned.by_wine_id.values()]))
-        return [_describe(record, is_match=record.wine in matching) for record in load_records(self._cellar, wines)]
+        typed = split_name(text)
+        return [
+            describe_record(record, url=_link(record, typed), is_match=record.wine in matching)
+            for record in load_records(self._cellar, wines)
+        ]
 
 
 def _list_best(found: FoundRows, *, limit: int) -> list[Row]:
@@ -68,14 +74,21 @@ def _list_best(found: FoundRows, *, limit: int) -> list[Row]:
     return [to_row(pk) for pk in best_first.values_list("row", flat=True)[:limit]]
 
 
-def _describe(record: WineRecord, *, is_match: bool) -> FoundOwnWine:
+def _link(record: WineRecord, typed: TypedName) -> str:
+    """Opens the household's bottle, or the year and size that were typed. A year that nobody has may be a name."""
+    years = {each.vintage_label for each in (*record.all_bottles, *record.notes, *record.wine.listed)}
+    vintage = typed.vintage if typed.vintage in years else None
+    return record.link(vintage=vintage, size=typed.size_ml if typed.size_ml != BOTTLE_ML else None)
+
+
+def describe_record(record: WineRecord, *, url: str, is_match: bool = True) -> FoundOwnWine:
     wine = record.wine
     return FoundOwnWine(
         name=wine.title,
         colour=wine.label.colour,
         country=wine.label.country,
         region=wine.label.region,
-        url=wine.url,
+        url=url,
         anchor=wine.anchor,
         held=labels.describe_held(record),
         notes=[labels.summarise_note(note) for note in record.last_notes],

@@ -6,7 +6,8 @@ The path of a photo:
 2. In a worker, `tasks.py` passes it to `reader.py`, which decodes it in a child process. There `ocr.py` finds the
    lines of text and the barcode. The child ends after each photo, and so frees the models.
 3. `candidates.py` loads the listed and own wines that share words with the lines, and `ranking.py` orders them.
-4. `selectors.py` adds prices, bottles and notes for the page. `label_details.py` fills the form for an unknown wine.
+4. `selectors.py` links each to its page, which a sure match opens at once. `label_details.py` fills the form for an
+   unknown wine.
 
 Only `ocr.py`, `text_models.py` and the decoder of HEIC need the extra `labels`, and only the child imports them.
 """

@@ -3,46 +3,34 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime
+from typing import NamedTuple
 
 from django.db import DEFAULT_DB_ALIAS
+from django.urls import reverse
 
+from pricing.callbacks import FoundOwnWine
 from pricing.family_lists import list_families
 from pricing.models import IN_CATALOGUE, Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.selectors import ListedWine
 from pricing.vintages import members_of
-from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
+from winecellar.cellars.models import Cellar, LabelPhoto
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
+from winecellar.cellars.my_wines.site_search import describe_record
 from winecellar.cellars.photos.label_details import find_size
 from winecellar.cellars.photos.reading import LabelLine
 from winecellar.cellars.photos.services import RETENTION
 from winecellar.cellars.photos.stored_matches import read_row
 
-SHOWN_BOTTLES = 4  # rows for each wine
 
-
-@dataclass(frozen=True, slots=True)
-class PhotoMatch:
-    """A wine that the photo may show: one of the catalogue, one of the household, or both.
-
-    `vintage` is the label's. Its bottles come first.
-    """
+class PhotoMatch(NamedTuple):
+    """A wine that the photo may show: one of the catalogue, one of the household, or both. `url` opens its page."""
 
     listed: ListedWine | None
-    record: WineRecord | None
-    vintage: int | None
-
-    @property
-    def missing_vintage(self) -> int | None:
-        """Returns the label's vintage if the listed wine is not of that year."""
-        return self.vintage if self.listed and self.listed.wine.vintage != self.vintage else None
-
-    @property
-    def shown_bottles(self) -> list[Bottle]:
-        held = [bottle for bottle in self.record.bottles if bottle.quantity] if self.record else []
-        return sorted(held, key=lambda bottle: bottle.vintage != self.vintage)[:SHOWN_BOTTLES]
+    own: FoundOwnWine | None
+    url: str
 
 
 def find_photo(photo_id: int, *, user_id: int, now: datetime) -> LabelPhoto | None:
@@ -73,8 +61,27 @@ def list_matches(photo: LabelPhoto, cellar: Cellar, *, vintage: int | None, now:
     listed = list_label_wines(wine_ids, vintage=vintage, size_ml=size_ml, is_by_barcode=photo.is_by_barcode, now=now)
     own = _find_own_wines(cellar, photo.matches, listed)
     records = dict(zip(own, load_records(cellar, list(own.values())), strict=True))
-    found = [match for match in photo.matches if match in listed or match in records]
-    return [PhotoMatch(listed.get(match), records.get(match), vintage) for match in found]
+    matches = []
+    for match in photo.matches:
+        row, record = listed.get(match), records.get(match)
+        has_barcode = photo.is_by_barcode and match == photo.matches[0]
+        stated_ml = size_ml if size_ml != BOTTLE_ML else None
+        label = {"photo": photo.pk, "vintage": vintage, "size": row.wine.size_ml if row and has_barcode else stated_ml}
+        if row or record:
+            matches.append(_link_match(row, record, label))
+    return matches
+
+
+def _link_match(listed: ListedWine | None, record: WineRecord | None, label: Mapping[str, int | None]) -> PhotoMatch:
+    """Opens the label's vintage and size. Where the label says nothing, those of the household count."""
+    if record:
+        url = record.link(**label)
+        return PhotoMatch(listed, describe_record(record, url=url), url)
+    assert listed, "it has one or both"
+    query: dict[str, int | str] = {name: value for name, value in label.items() if value}
+    if listed.is_any_vintage:
+        query["any_vintage"] = "yes"
+    return PhotoMatch(listed, None, reverse("wine", args=[listed.wine.pk], query=query))
 
 
 def _find_own_wines(

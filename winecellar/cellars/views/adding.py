@@ -6,7 +6,7 @@ from urllib.parse import urlencode
 
 from django.contrib import messages
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import redirect, render
+from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
@@ -16,8 +16,7 @@ from pricing.vintages import members_of
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.forms import COUNT, BottleForm
 from winecellar.cellars.bottles.typed_names import split_name
-from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
-from winecellar.cellars.my_wines.own_names import BOTTLE
+from winecellar.cellars.models import Cellar, LabelPhoto
 from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
 from winecellar.cellars.photos.selectors import find_read_photo, list_lines
@@ -26,8 +25,10 @@ from winecellar.cellars.views.helpers import (
     FORM_METHODS,
     find_my_wine,
     find_wine,
+    get_query_number,
     get_query_text,
     own_cellar,
+    show_wine,
     signed_in_user,
 )
 from winecellar.cellars.views.notes import save_posted_rating
@@ -102,6 +103,7 @@ def _add(
     photo_id: int | None = None,
 ) -> HttpResponse:
     """`family` are the listed vintages and sizes of the wine, the chosen one first."""
+    photo_id = photo_id or get_query_number(request, "photo")
     initial = initial | _read_bottling(request, usual_vintage=initial.get("vintage")) | {"quantity": 1}
     form = BottleForm(request.POST or None, initial=initial, currency=cellar.currency)
     form.fields["vintage"].help_text = labels.describe_listed_years({wine.vintage for wine in family if wine.vintage})
@@ -122,16 +124,11 @@ def _add(
         else:
             save_posted_rating(request, cellar, bottle, form)
             messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
-            return show_added(bottle)
+            return show_wine(bottle.pk)
     photo = _find_photo(request, photo_id) if photo_id else None
     chosen = with_producer(initial["name"], initial["producer"]) if family or any_vintage else ""
     context = {"form": form, "chosen": chosen, "photo": photo}
     return render(request, "cellar/edit.html", context)
-
-
-def show_added(bottle: Bottle) -> HttpResponse:
-    """Leads to the wine's page, or to the bottle's if that has a question."""
-    return redirect("bottle", pk=bottle.pk) if bottle.guess_id else redirect("my-wine", BOTTLE, bottle.pk)
 
 
 def _read_bottling(request: HttpRequest, *, usual_vintage: object) -> dict[str, Any]:

@@ -1,13 +1,15 @@
 """Loads the signed-in user's cellar, and reads query parameters, for the cellar's views."""
 
+import re
 from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
 from django.contrib.auth.views import redirect_to_login
 from django.core.exceptions import BadRequest, ObjectDoesNotExist
-from django.http import Http404, HttpRequest
+from django.http import Http404, HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
+from django.shortcuts import redirect
 from django.urls import reverse
 from django.utils import timezone
 
@@ -16,6 +18,9 @@ from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import get_or_create_cellar
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
+from winecellar.cellars.my_wines.own_names import BOTTLE
+
+NUMBER = re.compile(r"[0-9]{1,18}")
 
 
 def own_cellar(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
@@ -64,6 +69,16 @@ def find_my_wine(cellar: Cellar, kind: str, pk: int) -> MyWine:
     if wine is None:
         raise Http404("Not a bottle or note of this user's cellar")
     return wine
+
+
+def show_wine(bottle_id: int) -> HttpResponse:
+    """Leads to the wine's page, opened at these bottles."""
+    return redirect("my-wine", BOTTLE, bottle_id)
+
+
+def get_query_number(request: HttpRequest, name: str) -> int | None:
+    text = get_query_text(request, name)
+    return int(text) if NUMBER.fullmatch(text) else None
 
 
 FORM_METHODS = ["GET", "HEAD", "POST"]

@@ -17,8 +17,15 @@ from winecellar.cellars.models import BottlePhoto, Cellar, LabelPhoto
 from winecellar.cellars.photos import labels, reader, selectors, services
 from winecellar.cellars.photos.forms import PhotoForm, VintageForm
 from winecellar.cellars.photos.label_details import find_size, read_details
-from winecellar.cellars.views.adding import describe_wine, find_photo_to_keep, show_added
-from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, find_wine, own_cellar, signed_in_user
+from winecellar.cellars.views.adding import describe_wine, find_photo_to_keep
+from winecellar.cellars.views.helpers import (
+    FORM_METHODS,
+    find_my_wine,
+    find_wine,
+    own_cellar,
+    show_wine,
+    signed_in_user,
+)
 from winecellar.templatetags.cellar import bottle_count
 
 USUAL_WAIT = timedelta(seconds=30)
@@ -62,6 +69,8 @@ def photo_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     details = read_details(selectors.list_lines(photo), this_year=now.year)
     form = VintageForm(request.GET if "vintage" in request.GET else {"vintage": details.vintage})
     matches = selectors.list_matches(photo, cellar, vintage=form.year(), now=now)
+    if matches and photo.is_sure and "vintage" not in request.GET:  # with it, the user has come back to choose
+        return redirect(matches[0].url)
     context = {
         "photo": photo,
         "details": details,
@@ -69,7 +78,6 @@ def photo_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         "vintage": form.year(),
         "matches": matches,
         "pictures": find_pictures(match.listed.wine.pk for match in matches if match.listed),
-        "today": timezone.localdate(now).isoformat(),
     }
     return render(request, "cellar/photos/matches.html", context)
 
@@ -77,7 +85,7 @@ def photo_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
 @own_cellar
 @require_POST
 def add_bottle(request: HttpRequest, cellar: Cellar, pk: int, wine_id: str) -> HttpResponse:
-    """Adds one bottle of a wine, in the label's vintage if there is one."""
+    """Adds one bottle of a wine, in the label's vintage if there is one. A released address, which has no form."""
     wine, vintage = find_wine(wine_id), VintageForm(request.POST).year()
     details = describe_wine(wine)
     details["vintage"] = vintage or wine.vintage
@@ -88,7 +96,7 @@ def add_bottle(request: HttpRequest, cellar: Cellar, pk: int, wine_id: str) -> H
 @own_cellar
 @require_POST
 def add_own_wine(request: HttpRequest, cellar: Cellar, pk: int, kind: str, row_id: int) -> HttpResponse:
-    """Adds one bottle of a wine that only the household knows, in the label's vintage."""
+    """Adds one bottle of a wine that only the household knows, in the label's vintage. Also without a form."""
     details = find_my_wine(cellar, kind, row_id).label._asdict()
     details["vintage"] = VintageForm(request.POST).year()
     details["non_vintage"] = details["non_vintage"] and not details["vintage"]
@@ -105,7 +113,7 @@ def _add_one(request: HttpRequest, cellar: Cellar, pk: int, details: dict[str, A
         messages.error(request, str(error))
         return redirect("photo", pk=pk)
     messages.success(request, cellar_labels.ADDED.format(bottles=bottle_count(1)))
-    return show_added(bottle)
+    return show_wine(bottle.pk)
 
 
 @own_cellar
@@ -116,7 +124,7 @@ def keep_photo(request: HttpRequest, cellar: Cellar, pk: int, bottle_id: int) ->
         return _upload_page(request, labels.EXPIRED, status=404)
     services.keep_photo(cellar=cellar, bottle_id=bottle_id, photo=photo, now=timezone.now())
     messages.success(request, labels.KEPT)
-    return redirect("bottle", pk=bottle_id)
+    return show_wine(bottle_id)
 
 
 @own_cellar
@@ -124,7 +132,7 @@ def keep_photo(request: HttpRequest, cellar: Cellar, pk: int, bottle_id: int) ->
 def delete_picture(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     services.delete_picture(cellar=cellar, bottle_id=pk)
     messages.success(request, labels.REMOVED)
-    return redirect("bottle", pk=pk)
+    return show_wine(pk)
 
 
 @own_cellar

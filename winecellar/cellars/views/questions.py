@@ -11,7 +11,7 @@ from winecellar.cellars.bottles import services
 from winecellar.cellars.matching import labels
 from winecellar.cellars.matching.questions import count_questions, list_questions
 from winecellar.cellars.models import Cellar
-from winecellar.cellars.views.helpers import find_wine, own_cellar
+from winecellar.cellars.views.helpers import find_wine, own_cellar, show_wine
 
 PAGE_SIZE = 50  # further questions move up as these are answered
 
@@ -41,4 +41,4 @@ def answer(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         messages.success(request, labels.GUESS_DECLINED.format(wine=wine.display_name))
     if request.POST.get("from") == "list":
         return redirect("cellar-matches")
-    return redirect("bottle", pk=pk)
+    return show_wine(pk)

@@ -19,34 +19,43 @@ from alerts.views.promises import confirm_creation
 from alerts.views.selectors import AlertCard
 from alerts.views.widgets import YES
 from pricing.currencies.display_currency import current_reader, shown_currency
+from pricing.models import Wine
+from pricing.names.bottle_sizes import KNOWN_ML
+from pricing.names.details import EARLIEST_VINTAGE, LATEST_VINTAGE
 from pricing.shopper import Shopper
 from pricing.views import page_number
 from pricing.visibility import get_visible_wine
-from winecellar.cellars.models import Cellar
+from winecellar.cellars.models import Cellar, LabelPhoto
+from winecellar.cellars.photos.selectors import find_read_photo
 from winecellar.cellars.user_cellars import find_cellar
-from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, own_cellar, signed_in_user
+from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, get_query_number, own_cellar, signed_in_user
 from winecellar.cellars.wine_page import alert_forms
 from winecellar.cellars.wine_page.actions import link_actions
 from winecellar.cellars.wine_page.bottlings import find_nearest_for_sale, fold
+from winecellar.cellars.wine_page.purchases import describe_purchases
 from winecellar.cellars.wine_page.shop_prices import describe_shop_prices
-from winecellar.cellars.wine_page.subject import WineSubject, open_listed, open_own
+from winecellar.cellars.wine_page.subject import WineRequest, WineSubject, open_listed, open_own
 
 NOTES_PER_PAGE = 50
 
 
 @dataclass(frozen=True)
 class WinePage:
-    """A wine, and the form for a new alert."""
+    """A wine, the reader's cellar, and the form for a new alert."""
 
     subject: WineSubject
+    cellar: Cellar | None
     form: WineAlertForm
 
 
 @require_http_methods(FORM_METHODS)
 def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
-    """Shows a listed wine. POST creates an alert; parameters such as ?target= and ?kind= fill in the form."""
-    page = load_wine_page(request, wine_id)
-    current_id = page.subject.wine.pk
+    """Shows a listed wine. POST creates an alert; parameters such as ?target= and ?kind= fill in the form.
+
+    For a user, ?vintage= and ?size= open another bottling, even one that nobody has. ?photo= is a photo of its label.
+    """
+    wine = get_visible_wine(request, wine_id)
+    page, current_id = _open_wine(request, wine), wine.pk
     if current_id != wine_id and request.method != "POST":  # not permanently, since a merge can be undone
         return redirect(reverse("wine", args=[current_id], query=request.GET))
     if page.form.is_valid() and not request.user.is_authenticated:
@@ -59,7 +68,8 @@ def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
 def my_wine_page(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
     """Does the same for the wine of a bottle or note. Its form suggests any vintage."""
     subject = _open_row(request, cellar, kind, pk)
-    return _respond(request, WinePage(subject, alert_forms.read_form(request, subject.prices, any_vintage=True)))
+    form = alert_forms.read_form(request, subject.prices, any_vintage=True)
+    return _respond(request, WinePage(subject, cellar, form))
 
 
 @own_cellar
@@ -80,14 +90,35 @@ def create_alert(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> Ht
 
 def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
     """Loads a listed wine, with the household of a reader who is signed in. Raises Http404."""
-    wine = get_visible_wine(request, wine_id)
+    return _open_wine(request, get_visible_wine(request, wine_id))
+
+
+def _open_wine(request: HttpRequest, wine: Wine) -> WinePage:
     cellar = find_cellar(request.user.pk) if request.user.pk else None
-    subject = open_listed(wine, cellar, shopper=_shopper(request), now=timezone.now())
-    return WinePage(subject, alert_forms.read_form(request, subject.prices, any_vintage=False))
+    subject = open_listed(wine, _read_request(request, cellar))
+    return WinePage(subject, cellar, alert_forms.read_form(request, subject.prices, any_vintage=False))
 
 
 def _open_row(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> WineSubject:
-    return open_own(find_my_wine(cellar, kind, pk), (kind, pk), cellar, shopper=_shopper(request), now=timezone.now())
+    return open_own(find_my_wine(cellar, kind, pk), (kind, pk), _read_request(request, cellar))
+
+
+def _read_request(request: HttpRequest, cellar: Cellar | None) -> WineRequest:
+    """Ignores a vintage or size that no bottle has, and those of a visitor, whose alert needs a listed wine."""
+    opening = WineRequest(cellar, _shopper(request), timezone.now())
+    if not request.user.is_authenticated:
+        return opening
+    year, size_ml = get_query_number(request, "vintage"), get_query_number(request, "size")
+    is_vintage = request.GET.get("vintage") == "NV" or EARLIEST_VINTAGE <= (year or 0) <= LATEST_VINTAGE
+    return opening._replace(
+        vintage_label=str(year or "NV") if is_vintage else "",
+        size_ml=size_ml if size_ml in KNOWN_ML else None,
+    )
+
+
+def _find_photo(request: HttpRequest) -> LabelPhoto | None:
+    photo_id, user_id = get_query_number(request, "photo"), request.user.pk
+    return find_read_photo(photo_id, user_id=user_id, now=timezone.now()) if photo_id and user_id else None
 
 
 def _shopper(request: HttpRequest) -> Shopper:
@@ -131,23 +162,27 @@ def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
     subject, record = page.subject, page.subject.record
     my_alerts = _list_alerts(request, subject)
     bottlings, more_bottlings = fold(subject.bottlings, subject.opened)
+    photo = _find_photo(request)
     context = {
         "wine": subject.wine,
+        "own_name": subject.own_name,
+        "photo": photo,
         "opened": subject.opened,
         "opened_quantity": subject.opened_quantity,
         "bottlings": bottlings,
         "more_bottlings": more_bottlings,
-        "is_family_listed": subject.relative is not None,
+        "relative": subject.relative,
         "nearest": find_nearest_for_sale(subject.bottlings, subject.opened),
         "record": record,
         "facts": subject.facts,
         "bottles": subject.bottles,
         "last_rating": subject.last_rating,
         "notes": Paginator(record.notes if record else [], NOTES_PER_PAGE).get_page(max(page_number(request), 1)),
-        "actions": link_actions(subject),
+        "actions": link_actions(subject, photo_id=photo.pk if photo else None),
         "form": page.form,
         "is_form_in_use": page.form.is_bound or alert_forms.is_filled_in(request),
         "my_alerts": my_alerts,
+        **describe_purchases(subject, page.cellar, now=timezone.now()),
         **describe_shop_prices(subject, page.form, my_alerts, range_key=request.GET.get("range", "")),
     }
     return render(request, "cellar/wine_page/page.html", context)

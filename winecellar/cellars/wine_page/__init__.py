@@ -4,4 +4,5 @@
 2. `subject.py` finds the wine, and the bottling that an address opens: by a listed wine, a bottle or a note.
 3. `actions.py` says where Add, Drink and Note lead. `alert_forms.py` has the form behind Alert.
 4. `shop_prices.py` reads the offers and the price history of the open bottling, if it is listed.
+5. `purchases.py` describes the household's bottles, with their drinking windows and values.
 """

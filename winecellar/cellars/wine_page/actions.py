@@ -19,12 +19,12 @@ class WineActions(NamedTuple):
     note: str
 
 
-def link_actions(subject: WineSubject) -> WineActions:
-    """Without a bottle in stock, the wine was drunk elsewhere, which is a note."""
+def link_actions(subject: WineSubject, *, photo_id: int | None) -> WineActions:
+    """Without a bottle in stock, the wine was drunk elsewhere, which is a note. New bottles can keep the photo."""
     note = _link_note(subject)
     in_stock = next((bottle for bottle in subject.bottles if bottle.quantity), None)
     drink = reverse("my-wine-note", args=[BOTTLE, in_stock.pk], query={"drink": 1}) if in_stock else note
-    return WineActions(_link_add(subject), drink, note)
+    return WineActions(_link_add(subject, photo_id), drink, note)
 
 
 def _link_note(subject: WineSubject) -> str:
@@ -34,12 +34,14 @@ def _link_note(subject: WineSubject) -> str:
     return note_url(subject.wine, vintage)
 
 
-def _link_add(subject: WineSubject) -> str:
+def _link_add(subject: WineSubject, photo_id: int | None) -> str:
     bottling = {"vintage": subject.opened.vintage_label, "size": str(subject.opened.size_ml)}
+    if photo_id:
+        bottling["photo"] = str(photo_id)
     if subject.record:
         return reverse("my-wine-add", args=subject.record.wine.anchor, query=bottling)
-    if subject.listed and not subject.listed.is_private:
-        return reverse("bottle-add", args=[subject.listed.pk], query=bottling)
+    if subject.relative and not subject.relative.is_private:
+        return reverse("bottle-add", args=[subject.relative.pk], query=bottling)
     return reverse("bottle-add-other", query={"name": subject.wine.display_name, **bottling})
 
 

@@ -51,7 +51,11 @@ def read_form(request: HttpRequest, prices: WinePrices | None, *, any_vintage: b
 
 def create_alert(*, user: AbstractBaseUser, subject: WineSubject, wanted: AlertRequest, now: datetime) -> Alert:
     """Raises AlertRefusedError, or DuplicateAlertError."""
-    wine = subject.listed or (_find_other_vintage(subject) if wanted.any_vintage else None)
+    wine = subject.listed
+    if wine is None and wanted.any_vintage:
+        other = _find_other_vintage(subject)
+        # Those with a year may be another family than the one without, as in Champagne.
+        wine = other if other and (other.vintage or not subject.opened.year) else None
     if wine is None:
         wish = _wish_for(subject.wine, any_vintage=wanted.any_vintage, has_price=wanted.target is not None)
         wanted = replace(wanted, search=wish, any_vintage=False)

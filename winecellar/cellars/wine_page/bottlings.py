@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from urllib.parse import urlencode
 
 from django.urls import reverse
 
@@ -21,6 +22,7 @@ class ShownBottling:
     """One vintage of a wine in one size. Only a `listed` one has a price. `bottles` include finished ones.
 
     `has_namesake`: the catalogue has another wine for this vintage and size, with offers of its own.
+    `asked_at`: the address that has asked for it, if neither shops nor the household have it.
     """
 
     vintage_label: str
@@ -29,6 +31,7 @@ class ShownBottling:
     bottles: list[Bottle] = field(default_factory=list)
     note_ids: list[int] = field(default_factory=list)
     has_namesake: bool = False
+    asked_at: str = ""
 
     @property
     def key(self) -> tuple[str, int]:
@@ -51,9 +54,15 @@ class ShownBottling:
         return sum(bottle.quantity for bottle in self.bottles)
 
     @property
+    def is_own(self) -> bool:
+        return bool(self.bottles or self.note_ids)
+
+    @property
     def url(self) -> str:
         if self.listed:
             return reverse("wine", args=[self.wine_id])
+        if self.asked_at:
+            return self.asked_at
         row = (BOTTLE, self.bottles[0].pk) if self.bottles else (NOTE, self.note_ids[0])
         return reverse("my-wine", args=row)
 
@@ -81,14 +90,41 @@ def join_bottlings(
             linked.bottles.append(bottle)
         else:
             find_or_add(bottle.vintage_label, bottle.size_ml).bottles.append(bottle)
-    for note in notes:
-        # A note has no size. Without a vintage, it is about the whole wine.
-        if note.entry_id and not note.bottle_id and (note.vintage_label or not by_key):
-            sizes = [size for vintage_label, size in by_key if vintage_label == note.vintage_label]
-            size_ml = sizes[0] if sizes and BOTTLE_ML not in sizes else BOTTLE_ML
-            find_or_add(note.vintage_label, size_ml).note_ids.append(note.entry_id)
+    for note in sorted(notes, key=lambda note: not note.vintage_label):
+        if note.entry_id and not note.bottle_id:
+            find_or_add(*_place_note(note, by_key.values())).note_ids.append(note.entry_id)
     unlisted = [bottling for bottling in by_key.values() if not bottling.listed]
     return sorted([*of_wine.values(), *unlisted], key=_newest_first)
+
+
+def _place_note(note: WineNote, bottlings: Iterable[ShownBottling]) -> tuple[str, int]:
+    """A note has no size, and takes no unusual one from a shop. Without a vintage, it is about the whole wine."""
+    fitting = [
+        bottling
+        for bottling in bottlings
+        if note.vintage_label in ("", bottling.vintage_label) and (bottling.is_own or bottling.size_ml == BOTTLE_ML)
+    ]
+    fitting.sort(key=lambda bottling: (not bottling.is_own, rank_by_interest(bottling), _newest_first(bottling)))
+    return fitting[0].key if fitting else (note.vintage_label, BOTTLE_ML)
+
+
+def open_asked(
+    bottlings: Sequence[ShownBottling], addressed: ShownBottling, *, vintage_label: str, size_ml: int | None
+) -> tuple[list[ShownBottling], ShownBottling]:
+    """Returns the bottlings, and among them the one that a label or a search names. Adds it if nobody has it.
+
+    Without a size, it has that of the household's bottles, or else the standard size.
+    """
+    vintage_label = vintage_label or addressed.vintage_label
+    own = [bottling for bottling in (addressed, *bottlings) if bottling.is_own]
+    own.sort(key=lambda bottling: bottling.vintage_label != vintage_label)
+    size_ml = size_ml or (own[0].size_ml if own else BOTTLE_ML)
+    for bottling in (*own, addressed, *bottlings):
+        if bottling.key == (vintage_label, size_ml):
+            return list(bottlings), bottling
+    query = urlencode({"vintage": vintage_label, "size": size_ml})
+    asked = ShownBottling(vintage_label, size_ml, asked_at=f"{addressed.url}?{query}")
+    return sorted([*bottlings, asked], key=_newest_first), asked
 
 
 def _agrees(bottle: Bottle, linked: ShownBottling) -> bool:

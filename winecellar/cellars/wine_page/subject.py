@@ -8,42 +8,46 @@ from datetime import datetime
 from functools import cached_property
 from typing import NamedTuple
 
-from jobs.lib.database import fetch_tuples
 from pricing.family_lists import MAX_ON_PAGE
 from pricing.models import Wine
+from pricing.names.display_names import with_producer
 from pricing.offers.selectors import WineOffers, load_offers
 from pricing.selectors import CHART_PERIOD, ListedWine, WinePrices, read_prices
 from pricing.shopper import Shopper
 from pricing.vintages import members_of
+from winecellar.cellars.bottles.bottle_list import HeldBottles
+from winecellar.cellars.bottles.browsing import list_bottles
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
-from winecellar.cellars.my_wines.own_names import Row
+from winecellar.cellars.my_wines.own_names import BOTTLE, Row
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.notes.selectors import WineNote
-from winecellar.cellars.wine_page.bottlings import ShownBottling, join_bottlings, rank_by_interest
-
-READ_FACTS = "SELECT colour, country, region, grapes FROM cellars_rowfacts WHERE id = %s"
+from winecellar.cellars.wine_page.bottlings import ShownBottling, join_bottlings, open_asked, rank_by_interest
 
 
-class OwnFacts(NamedTuple):
-    colour: str
-    country: str
-    region: str
-    grapes: str
-    are_grapes_guessed: bool
+class WineRequest(NamedTuple):
+    """Who opens a wine's page and when. The address may ask for another vintage or size than its own."""
+
+    cellar: Cellar | None
+    shopper: Shopper
+    now: datetime
+    vintage_label: str = ""
+    size_ml: int | None = None
 
 
 @dataclass(frozen=True)
 class WineSubject:
     """`prices` are those of the `opened` bottling, if it is listed.
 
-    `record` is None for a visitor, and for a wine that the reader's household has nothing of.
+    `record` is None for a visitor, and for a wine that the reader's household has nothing of. `rows` are its
+    bottles with their facts, by ID.
     """
 
     bottlings: list[ShownBottling]
     opened: ShownBottling
     prices: WinePrices | None
     record: WineRecord | None
+    rows: dict[int, HeldBottles]
 
     @property
     def listed(self) -> Wine | None:
@@ -61,8 +65,8 @@ class WineSubject:
         """Describes the open bottling, in the shops' words if there are any. Not saved unless it is listed."""
         if self.listed:
             return self.listed
-        assert self.record, "a bottling that is not listed is the household's"
-        named = self.relative or self.record.wine.label
+        named = self.relative or (self.record and self.record.wine.label)
+        assert named, "a wine that is not listed is the household's"
         described = self.relative or self.facts or named
         return Wine(
             name=named.name,
@@ -75,18 +79,23 @@ class WineSubject:
             size_ml=self.opened.size_ml,
         )
 
-    @cached_property
-    def facts(self) -> OwnFacts | None:
-        """Returns what is known of the household's bottles, if possible of the open bottling's: up to 1 query."""
-        bottles = [*self.opened.bottles, *self.record.bottles, *self.record.finished] if self.record else []
-        rows = fetch_tuples(READ_FACTS, [bottles[0].pk]) if bottles else []
-        return OwnFacts._make((*rows[0], not bottles[0].grapes)) if rows else None
+    @property
+    def own_name(self) -> str:
+        """Returns the household's name for the wine, unless only shops have the open bottling."""
+        if self.record is None or (self.listed and not self.opened.is_own):
+            return ""
+        named = self.opened.bottles[0] if self.opened.bottles else self.record.wine.label
+        return with_producer(named.name, named.producer)
 
     @cached_property
     def bottles(self) -> list[Bottle]:
-        """Returns the bottles that are left or on order, those of the open bottling first."""
-        of_opened = set(self.opened.bottles)
-        return sorted(self.record.bottles if self.record else [], key=lambda bottle: bottle not in of_opened)
+        """Returns the household's bottles, also finished ones, those of the open bottling first."""
+        bottlings = sorted(self.bottlings, key=lambda bottling: bottling is not self.opened)
+        return [bottle for bottling in bottlings for bottle in bottling.bottles]
+
+    @property
+    def facts(self) -> HeldBottles | None:
+        return self.rows.get(self.bottles[0].pk) if self.bottles else None
 
     @property
     def opened_quantity(self) -> int:
@@ -98,11 +107,12 @@ class WineSubject:
         return self.record.last_rating_of(self.opened.vintage_label) if self.record else None
 
 
-def open_listed(wine: Wine, cellar: Cellar | None, *, shopper: Shopper, now: datetime) -> WineSubject:
-    """Opens a wine of the catalogue. `cellar` is the reader's, if they have one."""
-    record = _find_record(wine, cellar) if cellar else None
+def open_listed(wine: Wine, request: WineRequest) -> WineSubject:
+    """Opens a wine of the catalogue."""
+    record = _find_record(wine, request.cellar) if request.cellar else None
     family = record.wine.listed if record else members_of([wine.family_id])
-    return _gather([*family[:MAX_ON_PAGE], wine], record, lambda each: each.wine_id == wine.pk, shopper, now)
+    bottles = record.all_bottles if record else []
+    return _gather([*family[:MAX_ON_PAGE], wine], record, bottles, lambda each: each.wine_id == wine.pk, request)
 
 
 def _find_record(wine: Wine, cellar: Cellar) -> WineRecord | None:
@@ -111,29 +121,33 @@ def _find_record(wine: Wine, cellar: Cellar) -> WineRecord | None:
     return load_records(cellar, found)[0] if found else None
 
 
-def open_own(wine: MyWine, row: Row, cellar: Cellar, *, shopper: Shopper, now: datetime) -> WineSubject:
-    """Opens a household's wine at the vintage and size of one of its bottles or notes."""
-    (record,) = load_records(cellar, [wine])
-    return _gather(wine.listed[:MAX_ON_PAGE], record, lambda each: each.has_row(*row), shopper, now)
+def open_own(wine: MyWine, row: Row, request: WineRequest) -> WineSubject:
+    """Opens a household's wine at the vintage and size of one of its bottles or notes. That bottle comes first."""
+    assert request.cellar, "the wine is in it"
+    (record,) = load_records(request.cellar, [wine])
+    bottles = sorted(record.all_bottles, key=lambda bottle: (BOTTLE, bottle.pk) != row)
+    return _gather(wine.listed[:MAX_ON_PAGE], record, bottles, lambda each: each.has_row(*row), request)
 
 
 def _gather(
     family: Sequence[Wine],
     record: WineRecord | None,
-    is_wanted: Callable[[ShownBottling], bool],
-    shopper: Shopper,
-    now: datetime,
+    bottles: Sequence[Bottle],
+    is_addressed: Callable[[ShownBottling], bool],
+    request: WineRequest,
 ) -> WineSubject:
-    """Opens the wanted bottling. A note without a vintage has none, and opens the most interesting one."""
-    bottles = [*record.bottles, *record.finished] if record else []
+    cellar, shopper, now, vintage_label, size_ml = request
     wines = _add_linked_wines(family, bottles)
     since = now - CHART_PERIOD
     offers = load_offers([wine.pk for wine in wines], earlier=since)
     listed = [_price(wine, offers, shopper) for wine in wines]
     bottlings = join_bottlings(listed, bottles, record.notes if record else ())
-    opened = next(filter(is_wanted, bottlings), None) or min(bottlings, key=rank_by_interest)
+    opened = next(filter(is_addressed, bottlings), None) or min(bottlings, key=rank_by_interest)
+    if vintage_label or size_ml:
+        bottlings, opened = open_asked(bottlings, opened, vintage_label=vintage_label, size_ml=size_ml)
     prices = read_prices(opened.wine_id, offers, shopper, since=since, now=now) if opened.wine_id else None
-    return WineSubject(bottlings, opened, prices, record)
+    rows = list_bottles(cellar, [bottle.pk for bottle in bottles]) if cellar and bottles else []
+    return WineSubject(bottlings, opened, prices, record, {row.id: row for row in rows})
 
 
 def _add_linked_wines(family: Sequence[Wine], bottles: Sequence[Bottle]) -> list[Wine]:
