@@ -8,7 +8,9 @@ from django.utils import timezone
 from alerts import labels
 from alerts.deliver.digest import content
 from alerts.deliver.digest.refresh import load_fired_alerts
+from alerts.deliver.email.found_wines import compose_found_wines
 from alerts.models import Notification
+from alerts.offer_facts import OfferFacts
 from tests import cast
 from tests.families.shops import ask, emails, sell, signed_in, wine_of, words
 from winecellar.cellars.models import Bottle, Cellar, Consumption
@@ -44,6 +46,24 @@ def test_emails_chats_and_summaries_have_the_title():
     stored = content.to_json(fired.add_to(content.Week()))
     assert "title" not in stored["fired"][0]  # the stored form has it beside the lines
     assert [(line.merchant, line.title) for line in content.from_json(stored).fired] == [("Shop c", "“Lestage 2016”")]
+
+
+def test_the_email_of_several_wines_has_only_the_titles_that_differ_from_our_names():
+    def email_for(**titles):
+        rows = Notification.objects.select_related("alert__user")
+        rows.update(offer=OfferFacts(**titles).to_json())
+        email = compose_found_wines(list(rows))
+        return email.body, email.alternatives[0].content
+
+    sell("a", {TITLE: 100})
+    ask(95, TITLE)
+    emails()
+    sell("a", {TITLE: 90})
+    emails()
+    for same in ("“CHATEAU LESTAGE, 2016”", "“2016 Lestage” by Château"):
+        assert not any(same in text for text in email_for(title=same))
+    for other in ("“Château Lestage”", "“Château Lestage Simon 2016”"):
+        assert all(other in text for text in email_for(title=other))
 
 
 def test_the_page_has_my_last_note_and_nobody_elses():

@@ -17,6 +17,7 @@ from alerts.models import Alert, Notification
 from jobs.email.assembly import assemble_email
 from pricing.money.amounts import format_price
 from pricing.regions.formats import written_for
+from pricing.text import words
 
 WINES_SHOWN = 10
 
@@ -71,9 +72,15 @@ def _describe_wine(row: Notification) -> dict[str, object]:
         "reason": labels.reason(row),
         "history": labels.price_history(row),
         "facts": row.facts,
+        "title": "" if has_same_words(row.facts.title, row.wine.display_name) else row.facts.title,
         "wine_url": labels.wine_url(row),
         "shop_url": labels.shop_url(row),
     }
+
+
+def has_same_words(title: str, name: str) -> bool:
+    """Returns whether a shop's title only repeats our name. The title's “by” stands before its producer."""
+    return set(words(title)) - {"by"} == set(words(name)) - {"by"}
 
 
 def describe_alert(alert: Alert) -> dict[str, str]:
