@@ -15,12 +15,19 @@ from django.db import transaction
 from pricing.models import Wine
 from winecellar.cellars.bottles import services
 from winecellar.cellars.models import Bottle, Cellar
+from winecellar.cellars.notes.services import rate_wine_of
 from winecellar.cellars.valuation.nightly import value_cellars
 from winecellar.demo.data.market import DAYS
 
 CELLAR_FILE = Path(__file__).with_name("cellar.csv")
 VALUATION_TIME = time(2)
-CONSUMED_WINES = {45: "wn_4413", 21: "wn_4714", 2: "wn_4518"}  # days ago → wine
+# Days ago → the wine, its points and the note.
+CONSUMED_WINES = {
+    45: ("wn_4413", 91, "Ready now. Decant it for an hour."),
+    21: ("wn_4714", 87, "Beginning to fade. Drink the last one soon."),
+    2: ("wn_4518", 92, "Lovely with roast chicken."),
+}
+TASTED_WINES = {80: ("wn_4417", 96), 66: ("wn_4605", 95), 33: ("wn_4710", 93)}  # elsewhere, without a note
 CURRENCY = "USD"
 
 
@@ -48,11 +55,14 @@ def add_cellar(*, user_id: int, now: datetime) -> int:
             break
         while pending and pending[0].days_ago > days_ago:
             _add_bottles(cellar, pending.pop(0), slot)
-        if wine_id := CONSUMED_WINES.get(days_ago):
-            _consume_bottle(cellar, wine_id, slot - timedelta(hours=7))
+        if days_ago in CONSUMED_WINES:
+            _consume_bottle(cellar, *CONSUMED_WINES[days_ago], slot - timedelta(hours=7))
         value_cellars(slot=slot, fenced=transaction.atomic, progress=lambda *_, **__: None, now=slot)
     for bottles in pending:
         _add_bottles(cellar, bottles, now)
+    for days_ago, (wine_id, points) in TASTED_WINES.items():
+        bottle = _find_bottle(cellar, wine_id)
+        rate_wine_of(cellar=cellar, bottle=bottle, rating=points, in_stars=False, now=now - timedelta(days=days_ago))
     return added
 
 
@@ -79,7 +89,12 @@ def _add_bottles(cellar: Cellar, bottles: DemoBottles, now: datetime) -> None:
     services.add_bottles(cellar=cellar, quantity=bottles.quantity, details=fields, wine=wine, now=now)
 
 
-def _consume_bottle(cellar: Cellar, wine_id: str, at: datetime) -> None:
-    bottle = Bottle.objects.filter(cellar=cellar, wine_id=wine_id, quantity__gt=0).first()
-    assert bottle is not None, "cellar.csv contains every consumed wine"
-    services.consume_bottles(cellar=cellar, bottle_id=bottle.pk, quantity=1, how="drunk", on=at.date(), note="", now=at)
+def _consume_bottle(cellar: Cellar, wine_id: str, points: int, note: str, at: datetime) -> None:
+    bottle_id = _find_bottle(cellar, wine_id).pk
+    services.consume_bottles(
+        cellar=cellar, bottle_id=bottle_id, quantity=1, how="drunk", on=at.date(), rating=points, note=note, now=at
+    )
+
+
+def _find_bottle(cellar: Cellar, wine_id: str) -> Bottle:
+    return Bottle.objects.get(cellar=cellar, wine_id=wine_id)
