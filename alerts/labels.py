@@ -198,7 +198,7 @@ def condition(alert: Alert) -> str:
         case Alert.Kind.BACK:
             return "Back in stock"
         case Alert.Kind.ANY:
-            return "New wines and price drops" if alert.is_search and not alert.wish else "Arrivals and price drops"
+            return "Arrivals and price drops"
     assert alert.target is not None, "the schema ensures it"
     target = f"{format_money(alert.target, alert.currency)} or less"
     return target if alert.percent is None else f"{format_percent(alert.percent)} drop, to {target}"

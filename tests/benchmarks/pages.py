@@ -4,6 +4,7 @@ SQL creates a hundred thousand wines, a million alerts and ten million rows of h
 documents, and the daily prices for a sample of wines. Each page is requested through Django's whole middleware, one
 after the other, at random addresses; the time includes rendering. One person has a very large cellar
 (pages_collector.py). `--home` measures only the home page, in a usual week and with ten times the news (pages_news.py).
+`--rating` measures only that cellar, plain and sorted by rating, in turns.
 """
 
 from __future__ import annotations
@@ -134,6 +135,8 @@ def in_child(what: str, size: Size) -> None:
         pages_collector.match_bottles()
     elif what == "home":
         measure_home(size)
+    elif what == "rating":
+        measure_rating(size)
     else:
         measure(size)
 
@@ -150,6 +153,26 @@ def measure_home(size: Size) -> None:
         print_heading(pages_news.replace_news(percent, prices=size.recent))
         for kind, users in readers.items():
             measure_page(kind, lambda person: "/", users, size.requests)
+
+
+def measure_rating(size: Size) -> None:
+    """Requests both lists in turns, so that a busy machine slows them alike. The first two turns warm the caches."""
+    from django.test import Client
+
+    from jobs.lib.garbage_collection import freeze_loaded_objects
+    from winecellar.accounts.models import User
+
+    freeze_loaded_objects()  # as wsgi.py does
+    client = Client(SERVER_NAME="localhost")
+    client.force_login(User.objects.get(email=pages_collector.EMAIL))
+    took: dict[str, list[float]] = {"/cellar": [], "/cellar?sort=rating": []}
+    for _ in range(size.requests + 2):
+        for path, times in took.items():
+            began = time.perf_counter()
+            assert client.get(path).status_code == 200
+            times.append(1_000 * (time.perf_counter() - began))
+    plain, by_rating = (median_high(times[2:]) for times in took.values())
+    print(f"Medians: {plain:.0f} ms plain, {by_rating:.0f} ms by rating, {by_rating / plain:.2f} times as long")
 
 
 def measure(size: Size) -> None:
@@ -248,6 +271,7 @@ def main() -> None:
     parser.add_argument("--requests", type=int, default=Size.requests)
     parser.add_argument("--recent", type=int, default=Size.recent, help="prices of each offer in the last 90 days")
     parser.add_argument("--home", action="store_true", help="only the home page, also with ten times the news")
+    parser.add_argument("--rating", action="store_true", help="only the large cellar, plain and by rating in turns")
     parser.add_argument("--keep", action="store_true", help="measure in the database of the run before, and keep it")
     parser.add_argument("--child", help=argparse.SUPPRESS)
     parser.add_argument("--size", help=argparse.SUPPRESS)
@@ -260,7 +284,7 @@ def main() -> None:
     with server.running():
         if not options.keep or not server.execute(f"SELECT 1 FROM pg_database WHERE datname = '{DATABASE}'"):
             make(size)
-        print(child("home" if options.home else "measure", size))
+        print(child("home" if options.home else "rating" if options.rating else "measure", size))
         if not options.keep:
             server.drop(DATABASE)
 

@@ -31,3 +31,7 @@ def test_the_home_page_is_measured_with_little_and_with_much_news() -> None:
     usual, busy = re.findall(r"With (\d+) reduced and (\d+) new wines", tables)
     assert all(0 < 5 * int(few) < int(many) for few, many in zip(usual, busy, strict=True))
     assert tables.count("first page") == 6
+
+
+def test_the_cellar_is_measured_plain_and_by_rating_in_turns() -> None:
+    assert re.search(r"\d+ ms plain, \d+ ms by rating", pages.child("rating", SIZE))

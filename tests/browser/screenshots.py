@@ -77,7 +77,7 @@ def show_a_collectors_pages(page: Page) -> None:
     page.get_by_role("button", name="Sign in", exact=True).click()
     page.wait_for_url("/")
     _take(page, "alerts", LAPTOP, "/alerts")
-    _take(page, "cellar", PHONE, "/cellar/drink-next")
+    _take(page, "cellar", LAPTOP, "/cellar")
     _take(page, "cellar-value", LAPTOP, "/cellar/value")
     photographs(page)
     _take(page, "label", PHONE)

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from axe_playwright_python.base import AXE_SCRIPT
 from django.urls import URLPattern, URLResolver, get_resolver
-from playwright.sync_api import Page
+from playwright.sync_api import Page, expect
 
 from alerts.deliver.digest.content import CellarChange, DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, make_token
@@ -265,7 +265,7 @@ def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_coo
     assert faults(page) == []
 
 
-@pytest.mark.parametrize("path", ["/wines/{wine}", "/alerts/{alert}", "/cellar"])
+@pytest.mark.parametrize("path", ["/wines/{wine}", "/alerts/{alert}", "/cellar/value"])
 def test_a_wide_screen_shows_two_columns_apart_the_menu_in_one_line_and_the_whole_logo(
     visit: Visit, facts: dict[str, Any], collectors_cookies: Any, path: str
 ) -> None:
@@ -273,7 +273,7 @@ def test_a_wide_screen_shows_two_columns_apart_the_menu_in_one_line_and_the_whol
     page.goto(path.format(**facts))
     columns, between, lines, logo = page.evaluate(
         """() => {
-            const style = getComputedStyle(document.querySelector(".wine-page, .alert-page, .cellar-page"));
+            const style = getComputedStyle(document.querySelector(".wine-page, .alert-page, .value-page"));
             const tops = [...document.querySelectorAll(".masthead nav li")].map(e => e.getBoundingClientRect().top);
             const logo = document.querySelector(".brand .mark").getBoundingClientRect().width;
             return [style.gridTemplateColumns.split(" ").length, style.rowGap, new Set(tops).size, logo];
@@ -310,3 +310,20 @@ def test_a_phone_has_four_tabs_and_the_first_alert_on_its_first_screen(visit: Vi
     assert len({tab["y"] for tab in tabs}) == 1
     prices = page.locator(".card .figures").first.bounding_box()
     assert prices["y"] + prices["height"] < tabs[0]["y"]
+
+
+def test_the_cellar_shows_four_wines_on_a_phone_and_sorts_at_both_widths(visit: Visit, collectors_cookies: Any) -> None:
+    page = visit(storage_state=collectors_cookies, viewport={"width": 390, "height": 844}, java_script_enabled=False)
+    page.goto("/cellar")
+    fourth = page.locator(".ledger tbody tr").nth(3).bounding_box()
+    assert fourth["y"] + fourth["height"] < page.get_by_role("navigation", name="Main").bounding_box()["y"]
+    page.get_by_text("Filter and sort").click()
+    page.get_by_label("Sort by").select_option(label="Highest rating first")
+    page.get_by_role("button", name="Apply filters").click()
+    expect(page.locator("td.col-rating").first).to_have_text("96/100")
+
+    page.set_viewport_size({"width": 1280, "height": 900})
+    page.get_by_role("columnheader").get_by_role("link", name="Rating").click()
+    expect(page.locator("td.col-rating").first).to_have_text("87/100")
+    lefts = {cell.bounding_box()["x"] for cell in page.locator(".col-rating").all()}
+    assert len(lefts) == 1

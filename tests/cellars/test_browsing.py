@@ -12,6 +12,7 @@ from winecellar.cellars.bottles.bottle_list import DrinkWindowState, HeldBottles
 from winecellar.cellars.bottles.browsing import list_bottles
 from winecellar.cellars.bottles.labels import describe_drink_window, format_drink_window
 from winecellar.cellars.lists.filters import ListFilter
+from winecellar.cellars.lists.labels import describe_urgency, format_years
 from winecellar.cellars.lists.stock import find_bottles
 from winecellar.cellars.matching import facts
 from winecellar.cellars.models import Bottle, Consumption, RowFacts
@@ -41,6 +42,20 @@ def held(**fields: Any) -> HeldBottles:
 )
 def test_both_ends_of_a_window_are_inside_it(first: int | None, last: int | None, expected: DrinkWindowState) -> None:
     assert drink_window_state(held(drink_from=first, drink_until=last), 2026) is expected
+
+
+@pytest.mark.parametrize(
+    ("fields", "words"),
+    [
+        ({}, ("", "")),
+        ({"drink_from": 2027}, ("from 2027", "")),
+        ({"drink_until": 2026}, ("by 2026", "this year")),
+        ({"drink_from": 2010, "drink_until": 2020}, ("2010–2020", "overdue")),
+        ({"drink_from": 2010, "drink_until": 2020, "is_suggested": True}, ("2010–2020", "drink soon")),
+    ],
+)
+def test_a_row_has_the_years_of_its_window_and_says_when_to_hurry(fields: dict[str, Any], words: Any) -> None:
+    assert (format_years(held(**fields)), describe_urgency(held(**fields), 2026)) == words
 
 
 def described(row: Bottle) -> HeldBottles:
@@ -107,6 +122,13 @@ def filled() -> None:
         ({"sort": "vintage"}, "Ältester Heredia Montrose Anon Krug"),
         ({"sort": "drink"}, "Ältester Montrose Heredia Anon Krug"),
         ({"sort": "location"}, "Anon Krug Montrose Ältester Heredia"),
+        ({"sort": "quantity"}, "Anon Ältester Heredia Krug Montrose"),
+        ({"sort": "-name"}, "Montrose Krug Heredia Anon Ältester"),
+        ({"sort": "-value"}, "Ältester Montrose Heredia Krug Anon"),
+        ({"sort": "-vintage"}, "Montrose Heredia Ältester Anon Krug"),
+        ({"sort": "-drink"}, "Heredia Montrose Ältester Anon Krug"),
+        ({"sort": "-location"}, "Montrose Krug Anon Ältester Heredia"),
+        ({"sort": "-quantity"}, "Ältester Heredia Krug Montrose Anon"),
     ],
 )
 def test_bottles_are_searched_filtered_and_sorted(chosen: dict[str, str], expected: str) -> None:

@@ -73,11 +73,9 @@ def test_the_page_shows_place_and_value_and_links_to_both_whole_lists(client: Cl
     bottle(name="Ripe", location="Attic", bin="B2", drink_until=year + 1, paid="20")
     bottle(name="Faded", drink_until=year - 1, own_value="5")
     client.force_login(person())
-    assert (
-        f"Ready to drink Ripe Attic, B2 · 1 bottle · drink by {year + 1} $20.00 each (price you paid)"
-        " Drink a bottle of Ripe See all that are ready"
-        " Overdue Faded 1 bottle · past its drinking window $5.00 each (your estimate)"
-    ) in words("/cellar/drink-next")
+    ready, overdue = (rows[1:] for rows in Page(client.get("/cellar/drink-next").text).tables)
+    assert ready == [["Ripe", "", "1 bottle", "Attic, B2", f"by {year + 1}", "", "$20.00", "Drink a bottle of Ripe"]]
+    assert overdue == [["Faded", "", "1 bottle", "", f"by {year - 1} overdue", "", "$5.00", "Drink a bottle of Faded"]]
     for show, listed, other in (("ready", "Ripe", "Faded"), ("overdue", "Faded", "Ripe")):
         assert listed in words(f"/cellar?show={show}")
         assert other not in words(f"/cellar?show={show}")

@@ -107,7 +107,7 @@ def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Cl
     words = get(alice, "/cellar/value").words
     assert (
         "$405.00 3 bottles at shop prices 1 bottle at your own estimate 1 bottle at the price you paid"
-        " 4 bottles without a price Bottles 9"
+        " 4 bottles without a price"
     ) in words  # 3 × 110 + 25 + 50
     assert "+$5.00 since" in words
     for cause in ("Prices Ch. Montrose 2016 +$30.00 +$30.00", "Bottles removed Talbot −$50.00 −$50.00",
@@ -120,7 +120,7 @@ def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Cl
 @pytest.mark.usefixtures("full")
 def test_drink_next_says_where_a_bottle_is_and_two_taps_take_it_out(alice: Client) -> None:
     page = get(alice, "/cellar/drink-next")
-    assert "Overdue Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window" in page.words
+    assert "Ch. Montrose Bordeaux 2016 3 bottles Cellar, A1 2000–2001 overdue" in page.words
     assert "All Red 3" in page.words
     assert "See all that" not in get(alice, "/cellar/drink-next?colour=white").words
     first_tap = next(link["href"] for link in page.all("a") if link["href"].endswith("/open"))
@@ -165,9 +165,9 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
     details = {"name": "Montrose", "vintage": "2016", "paid": "100", "paid_currency": "USD"}
     post(alice, "/cellar/add/wn_4417", **DETAILS | details)
     page = get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/edit")
-    gain = "You paid $200.00 Difference +$20.00 (10%)"
-    worth = f"$220.00 2 bottles at shop prices Bottles 2 {gain}"
-    assert re.search(r"Value and history \$220.00 .*\$200.00 .*\+\$20.00 \(10%\)", page.words)
+    gain = "You paid $200.00 Worth today $220.00 Difference +$20.00 (10%)"
+    worth = f"$220.00 2 bottles at shop prices {gain}"
+    assert f"Value and history $220.00 {gain}" in page.words
     assert worth in get(alice, "/cellar/value").words
     Bottle.objects.all().delete()
     upload(alice, inventory("1", "2", NativePrice="100", NativePriceCurrency="USD"))
@@ -213,14 +213,12 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     ]
     assert page.table("Region") == [["Bordeaux", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
     assert page.table("Colour") == [["Red", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
-    assert (
-        "9 bottles Select Ch. Montrose 2016"
-        " Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window Bordeaux · $110.00 each"
-        " Drink a bottle of Ch. Montrose"
-        " Select Talbot Talbot 1 × Magnum, 1.5 l $50.00 each (price you paid) Drink a bottle of Talbot"
-        " Select Newcomer Newcomer 1 bottle $25.00 each (your estimate) Drink a bottle of Newcomer"
-        " Select Anon Anon 4 bottles no price yet Drink a bottle of Anon"
-    ) in get(alice, "/cellar?sort=value").words
+    assert [row[1:-1] for row in get(alice, "/cellar?sort=value").table("Rating")] == [
+        ["Ch. Montrose Bordeaux", "2016", "3 bottles", "Cellar, A1", "2000–2001 overdue", "", "$330.00 $110.00 each"],
+        ["Talbot", "", "1 × 1.5 l", "", "", "", "$50.00"],
+        ["Newcomer", "", "1 bottle", "", "", "", "$25.00"],
+        ["Anon", "", "4 bottles", "", "", "", ""],
+    ]
     montrose = full.bottles.get(name="Ch. Montrose")
     Bottle.objects.filter(pk=montrose.pk).update(
         paid="90.00", paid_currency="EUR", own_value="120.00", own_currency="USD", producer="Montrose SA",
@@ -666,7 +664,7 @@ def test_each_count_of_an_import_is_beside_its_label(alice: Client) -> None:
     labels = [label for label, _ in counts]
     assert labels[0] == "New bottles"
     assert labels[1].startswith("Already in your cellar")
-    assert labels[4:7] == ["On order", "Delivered since your last import", "New entries in “Drunk”"]
+    assert labels[4:7] == ["On order", "Delivered since your last import", "New entries in “Notes”"]
     assert labels[7].startswith("Already drunk, without a date We don’t import them.")
     assert labels[8] == "Rows with errors We don’t import them."
 

@@ -252,7 +252,7 @@ def test_bottles_that_are_ready_are_suggested(as_alice: Client) -> None:
     bottle(None, inside=cellar_of("bob"), name="Theirs", drink_from=year, drink_until=year)
     seen = words(as_alice).partition("Drink next")[2]
     assert re.findall("Old|Soon|Young|Any time|Empty|Theirs", seen) == ["Old", "Soon"]
-    assert "drink this year · $20.00 each" in seen
+    assert "Old drink this year" in seen
 
 
 @pytest.mark.django_db
@@ -289,7 +289,7 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     # The session, the person, their address, that it works, what is unread; the drops with wines, offers and usual
     # prices, and all pictures; their alerts: how many, those at their price, their twins, the offers; their wines,
     # those for any vintage, the drops, offers, usual prices and names; the cellar, bottles without facts, those to
-    # drink, rates and their values, rates and the total, its change; merchants' credentials; their producers: the
+    # drink, rates and the total, its change; merchants' credentials; their producers: the
     # cellar, its wines, the alerts, and their news.
     with django_assert_num_queries(5 + 5 + 4 + 6 + 8 + 1 + 4):
         as_alice.get("/")

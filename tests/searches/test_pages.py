@@ -48,7 +48,7 @@ def test_a_search_without_results_leads_to_its_alert(client):
     form = client.get(link(client.get("/wines?q=sassicaia+2013"), "Create an alert for this search"))
     assert "We know no such wine yet." in words(form)
     shown = words(client.post("/alerts/search", {"q": "sassicaia 2013"}, follow=True))
-    assert "“sassicaia 2013” New wines and price drops" in shown
+    assert "“sassicaia 2013” Arrivals and price drops" in shown
 
 
 @pytest.mark.slow
@@ -103,6 +103,7 @@ def test_what_is_refused(client, fields, error):
 def test_the_list_the_history_the_inbox_and_the_home_page_show_what_it_has_found(client):
     alert = watch("barolo", 50)
     emails()
+    assert "Wines found" not in words(client.get("/alerts"))
     offer(bottle("Barolo Brunate"), 45)
     emails()
     assert "“barolo” At your price Your price £50.00 Wines found 1" in words(client.get("/alerts"))

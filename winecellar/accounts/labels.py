@@ -229,7 +229,7 @@ NOTICES = {
     "member_removed": AccountEmail(
         subject="You were removed from a shared cellar",
         text="The owner removed you from the cellar that you shared at Winecellar. You now use your own cellar again. "
-        "It has a copy of your notes, under “Drunk”. Any bottles that you added stay in the shared cellar, and "
+        "It has a copy of your notes, under “Notes”. Any bottles that you added stay in the shared cellar, and "
         "you can download a copy of them.",
         button="Open household",
         link="household",

@@ -38,8 +38,7 @@ from winecellar.cellars.bottles.labels import format_drink_window
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.user_cellars import cellar_id_of, find_cellar
-from winecellar.cellars.valuation.labels import list_sources
-from winecellar.cellars.valuation.values_now import list_values, sum_worth
+from winecellar.cellars.valuation.values_now import sum_worth
 from winecellar.cellars.valuation.worth import Worth
 from winecellar.cellars.weekly_email import weekly_price_change
 
@@ -71,15 +70,11 @@ class Home:
     cellar: Cellar | None
     worth: Worth | None = None
     price_change: Decimal | None = None
-    ready: Sequence[tuple[HeldBottles, str, Decimal | None]] = ()  # with the window in words, and a bottle's value
+    ready: Sequence[tuple[HeldBottles, str]] = ()  # with the window in words
 
     @property
     def has_only_alerts_without_price(self) -> bool:
         return self.alert_kinds == {Alert.Kind.ANY}
-
-    @property
-    def sources(self) -> list[tuple[str, int, str]]:
-        return list_sources(self.worth) if self.worth else []
 
 
 @require_safe
@@ -209,13 +204,11 @@ def read_home(user_id: int, *, now: datetime) -> Home:
     year = timezone.localdate(now).year
     describe_cellars([home.cellar.pk])
     ready = list_ready_bottles(home.cellar, year=year, limit=LIST_LENGTH)
-    lines = list_values(home.cellar, now=now, ids=[row.id for row in ready]) if ready else []
-    values = {line.bottle_id: line.unit_value for line in lines}
     return replace(
         home,
         worth=sum_worth(home.cellar, now=now),
         price_change=weekly_price_change(home.cellar, on=now.date()),
-        ready=[(row, format_drink_window(row, year), values.get(row.id)) for row in ready],
+        ready=[(row, format_drink_window(row, year)) for row in ready],
     )
 
 

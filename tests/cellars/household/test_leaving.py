@@ -61,7 +61,7 @@ def test_a_removed_member_is_told_once_by_email_and_until_they_dismiss_it_on_the
     email = mail_to(person("bob").email)
     assert email.subject == "You were removed from a shared cellar"
     for words in (email.body, get(bob, "/cellar/household")):
-        assert "has a copy of your notes, under “Drunk”" in words
+        assert "has a copy of your notes, under “Notes”" in words
     dismiss, notice = path_of_copy().replace("export", "dismiss"), "The owner removed you"
     assert notice not in post(alice, dismiss)
     assert notice in get(bob, "/cellar")

@@ -1,1 +1,1 @@
-"""Filters and sorts the lists “In stock” and “Drunk”. They read facts, so call `describe_cellars` first."""
+"""Filters and sorts the lists “In stock” and “Notes”. They read facts, so call `describe_cellars` first."""

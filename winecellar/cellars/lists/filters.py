@@ -14,6 +14,7 @@ from winecellar.cellars.models import RowFacts
 ASPECTS = {"colour": "colour", "region": "main_region", "vintage": "vintage", "size": "bottle__size_ml"}
 UNKNOWN = "Unknown"  # chooses the rows that lack an aspect
 EXCLUDING = "not_"  # before an aspect in an address: “not_region=Bordeaux”
+REVERSED = "-"  # before an order in an address: “sort=-vintage”
 # The points that each choice accepts. 0 stands for no rating.
 RATINGS: dict[str, Collection[int]] = {
     **{str(lowest): range(lowest, MAX_RATING + 1) for lowest in (95, 90, 85, 80)},
@@ -38,6 +39,15 @@ class ListFilter:
     location: str = ""
     show: str = ""  # ready, overdue, unlinked or a key of SOURCE_GROUPS
     excluded: Mapping[str, Sequence[str]] = field(default_factory=dict)  # by aspect
+
+    @property
+    def column(self) -> str:
+        """Returns what the bottles in stock are sorted by."""
+        return self.sort.removeprefix(REVERSED) or "name"
+
+    @property
+    def is_reversed(self) -> bool:
+        return self.sort.startswith(REVERSED)
 
     def filter_aspects(self, rows: QuerySet[RowFacts]) -> QuerySet[RowFacts]:
         for aspect in ASPECTS:

@@ -1,4 +1,4 @@
-"""Names the filters and orders of a cellar's lists."""
+"""Names the filters, orders and columns of a cellar's lists."""
 
 from __future__ import annotations
 
@@ -6,8 +6,10 @@ from collections.abc import Sequence
 
 from pricing.models import Wine
 from pricing.names.bottle_sizes import format_size
+from winecellar.cellars.bottles.bottle_list import DrinkWindowState, HeldBottles, drink_window_state
 from winecellar.cellars.lists.filters import UNKNOWN, read_size
-from winecellar.cellars.notes.selectors import WineNote
+from winecellar.cellars.note_fields import format_rating
+from winecellar.cellars.notes.selectors import OwnRating
 
 SHOWN = {
     "ready": "Ready to drink",
@@ -29,12 +31,30 @@ RATINGS = {
     "none": "Not rated",
 }
 STOCK_SORTS = {
-    "": "Name",
-    "rating": "Rating",
+    "": "Name, A to Z",
+    "-name": "Name, Z to A",
+    "vintage": "Oldest first",
+    "-vintage": "Youngest first",
+    "quantity": "Most bottles first",
+    "-quantity": "Fewest bottles first",
+    "location": "Location, A to Z",
+    "-location": "Location, Z to A",
+    "drink": "Drink soonest first",
+    "-drink": "Drink latest first",
+    "rating": "Highest rating first",
+    "-rating": "Lowest rating first",
+    "value": "Highest value first",
+    "-value": "Lowest value first",
+}
+# The headings of the table, by the value of `sort`.
+COLUMNS = {
+    "name": "Wine",
     "vintage": "Vintage",
-    "value": "Value",
-    "drink": "Drink by",
+    "quantity": "Bottles",
     "location": "Location",
+    "drink": "Window",
+    "rating": "Rating",
+    "value": "Value",
 }
 DIARY_SORTS = {"": "Date", "rating": "Rating", "name": "Name", "vintage": "Vintage"}
 SORTED_BY = "Order: {order}"
@@ -59,10 +79,27 @@ def describe_exclusion(aspect: str, values: Sequence[str]) -> str:
     return f"All {aspect}s except {names}"
 
 
-def describe_rating(note: WineNote | None, vintage_label: str) -> str:
-    """Returns “92/100”, or “92/100 for the 2016” beside another vintage."""
-    if note is None:
-        return ""
-    if note.vintage_label in {vintage_label, ""}:
-        return note.rating
-    return f"{note.rating} for the {note.vintage_label}"
+def describe_rating(rating: OwnRating | None, vintage_label: str) -> tuple[str, str]:
+    """Returns “92/100”, and beside another vintage also “for the 2016”."""
+    if rating is None:
+        return "", ""
+    is_of_other = rating.vintage_label not in {vintage_label, ""}
+    remark = f"for the {rating.vintage_label}" if is_of_other else ""
+    return format_rating(rating.points, in_stars=rating.in_stars), remark
+
+
+def format_years(bottles: HeldBottles) -> str:
+    """Returns a drinking window as “2020–2030”, “from 2020” or “by 2030”."""
+    if bottles.drink_from and bottles.drink_until:
+        return f"{bottles.drink_from}–{bottles.drink_until}"
+    if bottles.drink_from:
+        return f"from {bottles.drink_from}"
+    return f"by {bottles.drink_until}" if bottles.drink_until else ""
+
+
+def describe_urgency(bottles: HeldBottles, year: int) -> str:
+    """Returns “this year” or “overdue”, and "" if there is no hurry. A suggestion never calls a wine too old."""
+    state = drink_window_state(bottles, year)
+    if state is DrinkWindowState.PAST:
+        return "drink soon" if bottles.is_suggested else "overdue"
+    return "this year" if state is DrinkWindowState.LAST_YEAR else ""

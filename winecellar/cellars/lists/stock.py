@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
+from decimal import Decimal
 
-from django.db.models import F, Q, QuerySet, Value
+from django.db.models import F, Func, OrderBy, Q, QuerySet, Value
 from django.db.models.functions import Coalesce, Lower, NullIf
 
 from pricing.currencies.display_currency import latest_converter
@@ -15,30 +15,37 @@ from pricing.money.conversion import CurrencyAmount
 from pricing.search.price_limits import PriceLimit
 from winecellar.cellars.bottles.browsing import is_overdue, is_ready
 from winecellar.cellars.lists.filters import RATINGS, ListFilter
+from winecellar.cellars.lists.ratings import find_last_ratings
 from winecellar.cellars.models import Cellar, RowFacts
-from winecellar.cellars.my_wines.cellar_names import group_rows
-from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.my_wines.search import CellarSearch, FoundRows
-from winecellar.cellars.notes.selectors import WineNote, find_last_rating, load_notes
+from winecellar.cellars.notes.selectors import OwnRating
 from winecellar.cellars.valuation.value_changes import ValuationLine
 from winecellar.cellars.valuation.values_now import list_values
 from winecellar.cellars.value_sources import SOURCE_GROUPS
 
 BY_NAME = ("sort_name", F("bottle__vintage").asc(nulls_first=True), "pk")
-ORDERS: dict[str, tuple[Any, ...]] = {
-    "vintage": ("bottle__vintage", *BY_NAME),
-    "drink": (Coalesce("drink_until", "drink_from"), *BY_NAME),
-    "location": (NullIf(Lower("bottle__location"), Value("")), Lower("bottle__bin"), *BY_NAME),
+# Ratings and values are not stored, so Python sorts by them.
+SORT_KEYS: dict[str, tuple[F | Func, ...]] = {
+    "name": (F("sort_name"),),
+    "vintage": (F("bottle__vintage"),),
+    "quantity": (F("bottle__quantity"),),
+    "drink": (Coalesce("drink_until", "drink_from"),),
+    "location": (NullIf(Lower("bottle__location"), Value("")), Lower("bottle__bin")),
 }
+LARGEST_FIRST = {"quantity", "rating", "value"}  # unless the order is reversed
 
 
 @dataclass(frozen=True, slots=True)
 class FoundBottles:
-    """The IDs of the rows that match, in their order, and their number of bottles."""
+    """The IDs of the rows that match, in their order, and their number of bottles.
+
+    `ratings` are those of the rows, if filtering or sorting has needed them.
+    """
 
     ids: list[int]
     bottles: int
     search: FoundRows
+    ratings: Mapping[int, OwnRating] | None
 
 
 def in_stock(cellar: Cellar) -> QuerySet[RowFacts]:
@@ -46,33 +53,22 @@ def in_stock(cellar: Cellar) -> QuerySet[RowFacts]:
 
 
 def find_bottles(cellar: Cellar, chosen: ListFilter, *, now: datetime) -> FoundBottles:
-    """`now` is in the reader's time zone."""
+    """Rows that lack what is sorted by come last in both directions. `now` is in the reader's time zone."""
     found = CellarSearch(cellar).find(chosen.search, among=_apply_filters(cellar, chosen, now.year))
-    rows = found.rows.order_by(*ORDERS.get(chosen.sort, BY_NAME))
-    quantities = dict(rows.values_list("pk", "bottle__quantity"))
-    ids = list(quantities)
-    if chosen.rating in RATINGS or chosen.sort == "rating":
-        ids = _choose_by_rating(ids, chosen, find_last_ratings(cellar, dict(found.rows.values_list("pk", "vintage"))))
-    if found.price_limit or chosen.show in SOURCE_GROUPS or chosen.sort == "value":
+    order = [OrderBy(key, is_descending(chosen), nulls_last=True) for key in SORT_KEYS.get(chosen.column, ())]
+    rows = list(found.rows.order_by(*order, *BY_NAME).values_list("pk", "bottle__quantity", "vintage"))
+    quantities = {bottle_id: quantity for bottle_id, quantity, _ in rows}
+    ids, ratings = list(quantities), None
+    if chosen.rating in RATINGS or chosen.column == "rating":
+        ratings = find_last_ratings(cellar, {bottle_id: vintage for bottle_id, _, vintage in rows})
+        ids = _choose_by_rating(ids, chosen, ratings)
+    if found.price_limit or chosen.show in SOURCE_GROUPS or chosen.column == "value":
         ids = _choose_by_value(cellar, ids, chosen, found.price_limit, now)
-    return FoundBottles(ids, sum(quantities[bottle_id] for bottle_id in ids), found)
+    return FoundBottles(ids, sum(quantities[bottle_id] for bottle_id in ids), found, ratings)
 
 
-def find_last_ratings(cellar: Cellar, vintages: Mapping[int, str]) -> dict[int, WineNote]:
-    """Returns the reader's last rating for each row of bottles that has one, given their vintages by ID: 2 queries."""
-    if not vintages:
-        return {}
-    wines = group_rows(cellar.pk, [(BOTTLE, bottle_id) for bottle_id in vintages])
-    bottle_ids = [pk for wine in wines for pk in wine.bottle_ids]
-    note_ids = [pk for wine in wines for pk in wine.note_ids]
-    all_notes = load_notes(cellar, bottle_ids, note_ids)
-    ratings = {}
-    for wine in wines:
-        notes = all_notes.list_of(wine.bottle_ids, wine.note_ids)
-        for bottle_id in vintages.keys() & wine.bottle_ids:
-            if rating := find_last_rating(notes, vintages[bottle_id]):
-                ratings[bottle_id] = rating
-    return ratings
+def is_descending(chosen: ListFilter) -> bool:
+    return (chosen.column in LARGEST_FIRST) != chosen.is_reversed
 
 
 def _apply_filters(cellar: Cellar, chosen: ListFilter, year: int) -> QuerySet[RowFacts]:
@@ -85,17 +81,15 @@ def _apply_filters(cellar: Cellar, chosen: ListFilter, year: int) -> QuerySet[Ro
     return rows
 
 
-def _choose_by_rating(ids: list[int], chosen: ListFilter, ratings: Mapping[int, WineNote]) -> list[int]:
-    points = {bottle_id: note.points for bottle_id, note in ratings.items() if note.points}
+def _choose_by_rating(ids: list[int], chosen: ListFilter, ratings: Mapping[int, OwnRating]) -> list[int]:
+    points = {bottle_id: rating.points for bottle_id, rating in ratings.items()}
     if chosen.rating in RATINGS:
         ids = [bottle_id for bottle_id in ids if points.get(bottle_id, 0) in RATINGS[chosen.rating]]
-    if chosen.sort == "rating":
-        ids = sorted(ids, key=lambda bottle_id: -points.get(bottle_id, 0))
-    return ids
+    return _sort_by(points, ids, chosen) if chosen.column == "rating" else ids
 
 
 def _choose_by_value(
-    cellar: Cellar, ids: Sequence[int], chosen: ListFilter, limit: PriceLimit | None, now: datetime
+    cellar: Cellar, ids: list[int], chosen: ListFilter, limit: PriceLimit | None, now: datetime
 ) -> list[int]:
     values = {line.bottle_id: line for line in list_values(cellar, now=now)}
     lines = [values[bottle_id] for bottle_id in ids if bottle_id in values]
@@ -103,9 +97,16 @@ def _choose_by_value(
         lines = [line for line in lines if line.source in SOURCE_GROUPS[chosen.show]]
     if limit and not limit.unclear_sign:
         lines = _keep_within(lines, limit, cellar.currency)
-    if chosen.sort == "value":
-        lines.sort(key=lambda line: -line.value)
-    return [line.bottle_id for line in lines]
+    ids = [line.bottle_id for line in lines]
+    if chosen.column == "value":
+        return _sort_by({line.bottle_id: line.value for line in lines if line.value}, ids, chosen)
+    return ids
+
+
+def _sort_by(numbers: Mapping[int, int | Decimal], ids: list[int], chosen: ListFilter) -> list[int]:
+    known = [bottle_id for bottle_id in ids if bottle_id in numbers]
+    unknown = [bottle_id for bottle_id in ids if bottle_id not in numbers]
+    return sorted(known, key=numbers.__getitem__, reverse=is_descending(chosen)) + unknown
 
 
 def _keep_within(lines: list[ValuationLine], limit: PriceLimit, currency: str) -> list[ValuationLine]:

@@ -16,8 +16,6 @@ from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.my_wines import own_rows
 from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, Row, group_names, split_families
 
-MAX_LOOKED_UP = 1_000  # rows; for more, it is faster to read the whole cellar
-
 
 @dataclass(frozen=True, eq=False)
 class MyWine:
@@ -96,16 +94,6 @@ class CellarNames:
             by_row={row: by_row[row] for row in rows if row in by_row},
             by_wine_id={wine.pk: wines[family_key(wine)] for wine in listed if family_key(wine) in wines},
         )
-
-
-def group_rows(cellar_id: int, rows: Collection[Row]) -> list[MyWine]:
-    """Returns at least the wines of these rows, however many, but without their `listed`: 1 query.
-
-    Call `describe_cellars` first.
-    """
-    if len(rows) > MAX_LOOKED_UP:
-        return _make_wines(group_names(own_rows.load_all_names(cellar_id)), {})
-    return _make_wines(_group(cellar_id, rows, ()), {})
 
 
 def _group(cellar_id: int, rows: Collection[Row], listed: Sequence[Wine]) -> dict[FamilyKey, list[OwnName]]:

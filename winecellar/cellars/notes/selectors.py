@@ -19,11 +19,7 @@ from winecellar.cellars.bottles.authors import describe_wine_of, name_author
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.note_fields import format_rating, format_verdict
 
-# The latest first. A rating of bottles without a time is sorted as if it was given when they were bought.
-READ_NOTES = """
-SELECT author.name, author_id, bottle_id, entry_id, note.name, vintage, non_vintage, day,
-       rating, in_stars, liked, is_flawed, text, how
-FROM (
+NOTES = """
     SELECT e.author_id, e.bottle_id, e.id AS entry_id, coalesce(b.producer || b.name, e.producer || e.name) AS name,
            coalesce(b.vintage, e.vintage) AS vintage, coalesce(b.non_vintage, e.non_vintage) AS non_vintage,
            e."on" AS day, NULL::date AS purchased_on, e.created_at AS written_at,
@@ -36,11 +32,25 @@ FROM (
            rating, false, NULL, false, note, 'drunk'
     FROM cellars_bottle
     WHERE cellar_id = %(cellar)s AND (rating IS NOT NULL OR note <> '')
-) note LEFT JOIN cellars_author author ON author.id = author_id
-WHERE {condition}
-ORDER BY coalesce(day, CASE WHEN rating IS NOT NULL THEN purchased_on END) DESC NULLS LAST,
-         written_at DESC NULLS LAST, entry_id DESC NULLS LAST, bottle_id DESC
 """
+# A rating of bottles without a time is sorted as if it was given when they were bought.
+LATEST_FIRST = """coalesce(day, CASE WHEN rating IS NOT NULL THEN purchased_on END) DESC NULLS LAST,
+    written_at DESC NULLS LAST, entry_id DESC NULLS LAST, bottle_id DESC"""
+READ_NOTES = f"""
+SELECT author.name, author_id, bottle_id, entry_id, note.name, vintage, non_vintage, day,
+       rating, in_stars, liked, is_flawed, text, how
+FROM ({NOTES}) note LEFT JOIN cellars_author author ON author.id = author_id
+WHERE {{condition}}
+ORDER BY {LATEST_FIRST}
+"""  # noqa: S608  (constants)
+READ_OWN_RATINGS = f"""
+SELECT coalesce(bottle_id, -entry_id), rating, in_stars,
+       coalesce(vintage::text, CASE WHEN non_vintage THEN 'NV' ELSE '' END),
+       CASE WHEN entry_id IS NULL THEN (name, vintage, rating, text, day IS NULL)::text END
+FROM ({NOTES}) note
+WHERE rating > 0 AND author_id IS NOT DISTINCT FROM %(author)s AND ({{condition}})
+ORDER BY {LATEST_FIRST}
+"""  # noqa: S608
 OF_ROWS = "bottle_id = ANY (%(bottles)s::bigint[]) OR entry_id = ANY (%(notes)s::bigint[])"
 RATED_BOTTLES = "rating IS NOT NULL AND entry_id IS NULL"
 
@@ -89,6 +99,16 @@ class WineNote(NamedTuple):
         return bool(self.text or self.verdict)
 
 
+class OwnRating(NamedTuple):
+    """A rating by the reader. `fact_id` is the ID of its bottles, or the negated ID of a note without any."""
+
+    fact_id: int
+    points: int
+    in_stars: bool
+    vintage_label: str
+    content: str | None  # only of a row of bottles. It is equal in the rows that repeat it: see `_drop_repeats`
+
+
 class NotesByRow:
     """Holds the notes of many wines, and hands out those of one."""
 
@@ -134,6 +154,19 @@ def load_entries(cellar: Cellar, entry_ids: Collection[int]) -> dict[int | None,
 def list_bottle_ratings(cellar: Cellar) -> list[WineNote]:
     """Returns the ratings that rows of bottles have, the latest first: 1 query."""
     return _drop_repeats(_read_notes(cellar, RATED_BOTTLES))
+
+
+def list_own_ratings(cellar: Cellar, fact_ids: Collection[int] | None) -> list[OwnRating]:
+    """Returns the reader's ratings of these rows, or of all, the oldest first: 1 query."""
+    values = {
+        "cellar": cellar.pk,
+        "author": cellar.author_id,
+        "zone": timezone.get_current_timezone_name(),
+        "bottles": [pk for pk in fact_ids or () if pk > 0],
+        "notes": [-pk for pk in fact_ids or () if pk < 0],
+    }
+    rows = fetch_tuples(READ_OWN_RATINGS.format(condition="true" if fact_ids is None else OF_ROWS), values)
+    return list(map(OwnRating._make, reversed(rows)))
 
 
 def find_last_rating(notes: Sequence[WineNote], vintage_label: str | None = None) -> WineNote | None:

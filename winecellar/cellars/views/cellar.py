@@ -1,7 +1,8 @@
 """Serves the cellar's lists of bottles: “In stock” and “Drink next”."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
+from decimal import Decimal
 from typing import NamedTuple
 
 from django.core.paginator import Paginator
@@ -11,9 +12,9 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
+from pricing.money.conversion import Converted
 from pricing.pictures.selectors import find_pictures
 from pricing.views import page_number
-from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.bottle_list import HeldBottles
 from winecellar.cellars.bottles.browsing import (
     DRINK_NEXT,
@@ -24,30 +25,31 @@ from winecellar.cellars.bottles.browsing import (
 )
 from winecellar.cellars.bottles.forms import MAX_MOVED_ROWS
 from winecellar.cellars.bottles.selectors import list_orders
-from winecellar.cellars.lists.labels import STOCK_SORTS, describe_rating
+from winecellar.cellars.lists import labels
 from winecellar.cellars.lists.overview import count_by_colour, read_overview
-from winecellar.cellars.lists.stock import find_bottles, find_last_ratings
+from winecellar.cellars.lists.ratings import find_last_ratings
+from winecellar.cellars.lists.stock import find_bottles
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.matching.questions import count_questions
 from winecellar.cellars.models import Cellar
-from winecellar.cellars.valuation.labels import format_source
-from winecellar.cellars.valuation.value_changes import ValuationLine
+from winecellar.cellars.notes.selectors import OwnRating
 from winecellar.cellars.valuation.values_now import list_values
-from winecellar.cellars.value_sources import Source
 from winecellar.cellars.views.helpers import get_query_text, own_cellar
-from winecellar.cellars.views.list_filters import describe_filters, list_colours, read_stock_filter
+from winecellar.cellars.views.list_filters import describe_filters, list_colours, list_headings, read_stock_filter
 
 PAGE_SIZE = 50
 
 
 class ShownBottles(NamedTuple):
-    """A row of the list. `source` says where its value comes from, unless that is a shop's price today."""
+    """A row of the table. `value` is that of all its bottles, and `unit_value` that of one."""
 
     bottles: HeldBottles
-    drink_window: str
-    value: ValuationLine
-    source: str
+    years: str
+    urgency: str
     rating: str
+    rating_remark: str
+    value: Decimal
+    unit_value: Decimal | None
 
 
 @own_cellar
@@ -62,11 +64,12 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     page = Paginator(found.ids, PAGE_SIZE).get_page(max(page_number(request), 1))
     listed = list_bottles(cellar, list(page))
     context = {
-        **describe_filters(chosen, read_overview(cellar), sorts=STOCK_SORTS),
+        **describe_filters(chosen, read_overview(cellar), sorts=labels.STOCK_SORTS),
         "cellar": cellar,
         "found": found,
         "page": page,
-        "rows": _describe_rows(cellar, listed, now),
+        "headings": list_headings(chosen),
+        "rows": _describe_rows(cellar, listed, now, found.ratings),
         "can_move_all": 1 < len(found.ids) <= MAX_MOVED_ROWS,
         "question_count": count_questions(cellar),
         "orders": list_orders(cellar),
@@ -87,6 +90,7 @@ def drink_next_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         "cellar": cellar,
         "colour": colour,
         "colours": list_colours(count_by_colour(cellar)),
+        "headings": list_headings(),
         "ready": [row for row in shown if row.bottles in ready],
         "overdue": [row for row in shown if row.bottles in overdue],
         "pictures": find_pictures(row.wine_id for row in (*ready, *overdue) if row.wine_id),
@@ -94,13 +98,17 @@ def drink_next_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     return render(request, "cellar/drink_next.html", context)
 
 
-def _describe_rows(cellar: Cellar, rows: Sequence[HeldBottles], now: datetime) -> list[ShownBottles]:
-    values = {line.bottle_id: line for line in list_values(cellar, now=now, ids=[row.id for row in rows])}
-    ratings = find_last_ratings(cellar, {row.id: row.vintage_label for row in rows})
+def _describe_rows(
+    cellar: Cellar, rows: Sequence[HeldBottles], now: datetime, ratings: Mapping[int, OwnRating] | None = None
+) -> list[ShownBottles]:
+    lines = {line.bottle_id: line for line in list_values(cellar, now=now, ids=[row.id for row in rows])}
+    if ratings is None:
+        ratings = find_last_ratings(cellar, {row.id: row.vintage_label for row in rows})
     shown = []
     for row in rows:
-        if value := values.get(row.id):  # unless it has just been deleted
-            source = "" if value.source is Source.OFFER else format_source(value.source, value.seen_on, now.date())
-            rating = describe_rating(ratings.get(row.id), row.vintage_label)
-            shown.append(ShownBottles(row, labels.format_drink_window(row, now.year), value, source, rating))
+        if line := lines.get(row.id):  # unless it has just been deleted
+            years, urgency = labels.format_years(row), labels.describe_urgency(row, now.year)
+            rating, remark = labels.describe_rating(ratings.get(row.id), row.vintage_label)
+            value = Converted(line.value) if isinstance(line.unit_value, Converted) else line.value
+            shown.append(ShownBottles(row, years, urgency, rating, remark, value, line.unit_value))
     return shown

@@ -1,4 +1,4 @@
-"""Serves “Drunk”: the diary of bottles that have left the cellar, and notes without a bottle."""
+"""Serves “Notes”: the diary of bottles that have left the cellar, and notes without a bottle."""
 
 from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse

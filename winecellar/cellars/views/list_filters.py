@@ -1,18 +1,30 @@
-"""Reads the filters of a cellar's lists from an address, and describes them for cellar/_filters.html."""
+"""Reads the filters of a cellar's lists from an address, and describes them and the headings that sort."""
 
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.core.exceptions import BadRequest
 from django.http import HttpRequest
 
 from pricing.models import Wine
 from winecellar.cellars.lists import labels
-from winecellar.cellars.lists.filters import ASPECTS, EXCLUDING, UNKNOWN, ListFilter
+from winecellar.cellars.lists.filters import ASPECTS, EXCLUDING, REVERSED, UNKNOWN, ListFilter
 from winecellar.cellars.lists.overview import ListOverview
+from winecellar.cellars.lists.stock import is_descending
 from winecellar.cellars.views.helpers import get_query_text
+
+COMMON_COLOURS = 3  # as many as fit in one line of a phone
+
+
+class Heading(NamedTuple):
+    """A column's heading. `sort` is the order that it links to, and `direction` is set if the list is sorted by it."""
+
+    column: str
+    label: str
+    sort: str = ""
+    direction: str = ""
 
 
 def read_diary_filter(request: HttpRequest) -> ListFilter:
@@ -42,13 +54,17 @@ def read_stock_filter(request: HttpRequest) -> ListFilter:
 
 
 def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mapping[str, str]) -> dict[str, Any]:
+    colours = list_colours(overview.by_colour)
     return {
         "overview": overview,
         "filter": chosen,
-        "is_filtered": chosen != ListFilter(),
-        "applied": _list_applied(chosen, sorts),
-        "colours": list_colours(overview.by_colour),
+        "is_filtered": replace(chosen, sort="") != ListFilter(),
+        "applied": _list_applied(chosen),
+        "order": labels.SORTED_BY.format(order=sorts[chosen.sort]) if chosen.sort and chosen.sort in sorts else "",
+        "colours": colours,
+        "rare_colours": [colour for colour, _ in overview.by_colour.most_common()[COMMON_COLOURS:]],
         "options": {
+            "colour": [(colour, label) for colour, label, _ in colours],
             "rating": labels.RATINGS.items(),
             "region": [(region, region) for region in overview.regions],
             "vintage": [(vintage, vintage) for vintage in overview.vintages],
@@ -60,13 +76,27 @@ def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mappi
     }
 
 
+def list_headings(chosen: ListFilter | None = None) -> list[Heading]:
+    """Returns the headings of a table of bottles. Those of a `chosen` list sort it, and reverse its present order."""
+    headings = []
+    for column, label in labels.COLUMNS.items():
+        if chosen is None:
+            headings.append(Heading(column, label))
+        elif column != chosen.column:
+            headings.append(Heading(column, label, column))
+        else:
+            sort = column if chosen.is_reversed else REVERSED + column
+            headings.append(Heading(column, label, sort, "descending" if is_descending(chosen) else "ascending"))
+    return headings
+
+
 def list_colours(counts: Counter[str]) -> list[tuple[str, str, int]]:
     """Returns the colours that a list has, with their label and count."""
     colours = [colour for colour in (*Wine.Colour.values, UNKNOWN) if counts[colour]]
     return [(colour, labels.name_value("colour", colour), counts[colour]) for colour in colours]
 
 
-def _list_applied(chosen: ListFilter, sorts: Mapping[str, str]) -> list[str]:
+def _list_applied(chosen: ListFilter) -> list[str]:
     """Names the folded filters that are in use."""
     applied = [
         labels.RATINGS.get(chosen.rating),
@@ -75,6 +105,4 @@ def _list_applied(chosen: ListFilter, sorts: Mapping[str, str]) -> list[str]:
         chosen.location,
         labels.SHOWN.get(chosen.show),
     ]
-    if chosen.sort and chosen.sort in sorts:
-        applied.append(labels.SORTED_BY.format(order=sorts[chosen.sort]))
     return list(filter(None, applied))
