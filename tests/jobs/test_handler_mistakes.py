@@ -12,6 +12,8 @@ from structlog.testing import capture_logs
 
 from jobs.errors import AwayError, LeaseLostError, PermanentError, ThrottledError, TransientError
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
+from jobs.worker.external.effects import Effect
+from jobs.worker.external.executor import _is_to_blame
 from jobs.worker.process.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
@@ -237,6 +239,15 @@ def test_if_record_fails_for_a_while_only_record_is_tried_again(send, declare, p
     ids = send("a", type_="do_outside")
     to_the_end("outside")
     assert (performed, effects()) == ([1], ids)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_only_the_second_lost_connection_is_blamed_on_a_message_whatever_failed_before(size):
+    group = [Effect(claim=None, message=None) for _ in range(size)]
+    assert _is_to_blame(group, disconnected=False) == (size == 1)
+    assert [_is_to_blame(group[:1], disconnected=True) for _ in range(2)] == [False, True]
+    group[0].finish()
+    assert not _is_to_blame(group[:1], disconnected=True)
 
 
 @pytest.mark.slow

@@ -40,6 +40,7 @@ class Effect:
     error: BaseException | None = None
     until_probe: float = 0.0  # seconds for which its failure has opened the circuit
     alone: bool = False  # `prepare` or `record` has failed for it, and gets it without others from now on
+    has_lost_connection: bool = False  # in that `prepare` or `record`
     has_lease: bool = True
     hook_failures: int = 0  # of `on_failure`, which gets a second try after a lost connection
     failed_records: int = 0
@@ -50,7 +51,8 @@ class Effect:
         self.stage, self.future = Stage.RUNNING, future
 
     def finish(self, result: Any = None) -> None:
-        self.stage, self.result, self.alone = Stage.FINISHED, result, False
+        self.stage, self.result = Stage.FINISHED, result
+        self.alone = self.has_lost_connection = False
 
     def fail(self, error: BaseException) -> None:
         self.stage, self.error = Stage.FAILED, error

@@ -392,10 +392,11 @@ def _is_to_blame(group: list[Effect], *, disconnected: bool) -> bool:
 
     It is to blame for a lost connection only the second time, as the cause is almost always elsewhere.
     """
-    was_alone = group[0].alone
+    has_lost_one_before = group[0].has_lost_connection
     for effect in group:
         effect.alone = True
-    return len(group) == 1 and (was_alone or not disconnected)
+        effect.has_lost_connection |= disconnected
+    return len(group) == 1 and (has_lost_one_before or not disconnected)
 
 
 def _is_busy(error: BaseException) -> bool:
