@@ -125,7 +125,7 @@ class CellarSheetForm(forms.Form):
         initial = {"use": use, "has_producers_above": layout.has_producers_above or "", "last_line": layout.last_line}
         super().__init__(data, prefix=f"sheet{sheet.number}", initial=initial)
         self.sheet, self.number, self.sheet_name = sheet, sheet.number, layout.name
-        if layout.program.mark:
+        if layout.program.marks:
             del self.fields["has_producers_above"], self.fields["last_line"]
         kinds = (*CHOICES, *(kind for kind in FROM_PROGRAMS if kind.key in layout.program.columns))
         self.columns = ColumnChoiceForm(

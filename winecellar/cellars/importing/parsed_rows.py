@@ -111,7 +111,7 @@ class ParsedFile:
     `fields` are those of BottleDetails that it has columns for, and `key_prefix` is that of its bottles' numbers, if it
     has any. `finished` are wines without bottles, and `undated` counts consumed bottles that cannot be in the diary.
     `has_all` is true if it has consumed bottles beside those in the cellar. `skipped` are the lines of headings and
-    totals. `questions` say where we had to guess.
+    totals. `questions` say where we had to guess. It `has_whole_names` if a known program wrote it.
     """
 
     table: str = ""
@@ -125,6 +125,7 @@ class ParsedFile:
     wishes: list[BottleDetails] = field(default_factory=list)  # `paid` is the price for the alert
     undated: int = 0
     has_all: bool = False
+    has_whole_names: bool = False
     skipped: list[SkippedRow] = field(default_factory=list)
     rejected: list[SkippedRow] = field(default_factory=list)
     left_out: dict[str, LeftOut] = field(default_factory=dict)

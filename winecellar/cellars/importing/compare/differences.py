@@ -206,7 +206,7 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
     if not pair.bottles or _pick_compared(details) == _pick_compared(row.details):
         return
     values: defaultdict[Doubt | None, dict[str, Any]] = defaultdict(dict)
-    for names in COMPARED if pair.keys else COMPARED_WITHOUT_KEY:
+    for names in COMPARED if pair.keys or _was_misnamed(row, details, parsed) else COMPARED_WITHOUT_KEY:
         new, old, before = ([getattr(each, name) for name in names] for each in (details, row.details, row.listed_as))
         if not any(new) or parsed.fields.isdisjoint(names):
             continue
@@ -229,6 +229,14 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
         values[reason].update(zip(names, new, strict=True))
     for reason, changed in values.items():
         yield Difference(DifferenceKind.CHANGED, row, pair.bottles, reason, pair, values=changed)
+
+
+def _was_misnamed(row: HeldRow, details: BottleDetails, parsed: ParsedFile) -> bool:
+    """Returns whether an earlier import has added a cell, such as CellarTracker's “Dry”, to a name that was whole."""
+    stored = name_of(row.listed_as)
+    if not parsed.has_whole_names or stored == name_of(details):
+        return False
+    return stored in map(name_of, parsed.list_other_names(details))
 
 
 def _complete_window(new: list[Any], old: list[Any]) -> list[Any]:
@@ -267,7 +275,8 @@ def _compare_consumed(
     history: list[Consumed] = []
     for each in parsed.consumed:
         details, entry = each.details, each.entry
-        if same_day := entries[identify(details), entry.on]:
+        names = (details, *parsed.list_other_names(details)) if parsed.has_whole_names else (details,)
+        if same_day := next(filter(None, (entries[identify(name), entry.on] for name in names)), None):
             old = same_day.pop(0)
             merged = _merge(old, entry)
             if merged and not old.is_own and (old.rating or old.note):  # each member keeps their own words

@@ -155,7 +155,7 @@ class DetailsReader:
         `additions` tell the wine from others of its name.
         """
         name = self.clean(row.name)
-        if self.program.mark:
+        if self.program.marks:
             return cells.parse_name(name), row.vintage
         parts = map(self.clean, (row.producer, row.appellation, row.grapes, row.cuvee))
         if not (name or row.producer or row.appellation or row.cuvee):
@@ -170,7 +170,7 @@ class DetailsReader:
         """Returns the number and size of bottles: 6 of 750 ml for `6x750ml`. `default` is that of the section."""
         if row.size:
             return self.field("size", self._packing, row.size, default=default)
-        in_name = None if self.program.mark else wine_names.find_size(name)
+        in_name = None if self.program.marks else wine_names.find_size(name)
         if in_name or default != ONE_BOTTLE:
             self.parsed.fields.add("size_ml")
         return in_name or default
@@ -217,7 +217,7 @@ class DetailsReader:
             "vintage": year,
             "non_vintage": non_vintage,
             "size_ml": size_ml,
-            "colour": _parse_colour(row.colour),
+            "colour": _parse_colour(f"{row.colour}, {row.variant}" if row.variant else row.colour),
             "is_spirit": _is_kind_of_spirit(row.colour),
             "country": self.shorten("country", country),
             "region": self.shorten("region", region),
@@ -269,6 +269,6 @@ def _find_place(country: str, region: str, appellation: str, locale: str) -> tup
     if locale:
         widest, *regions = (cells.parse_text(part.strip()) for part in locale.split(","))
         country = country or widest
-        if regions and not (region or appellation):
-            region, appellation = regions[0], regions[-1]
+        if regions and not appellation:
+            region, appellation = region or regions[0], regions[-1]
     return country, ", ".join(dict.fromkeys(filter(None, (appellation, region))))

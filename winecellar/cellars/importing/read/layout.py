@@ -93,7 +93,7 @@ def find_layout(sheet: Sheet, cells: Sampled, file_name: str, choice: Mapping[st
     if table in TABLES_WITHOUT_BOTTLES:
         raise UnreadableCellarFileError(labels.TABLE_WITHOUT_BOTTLES.format(table=table))
     columns = recognize(cells, column_kinds.RECOGNIZED)
-    ignored = frozenset(column.place for column in columns if column.kind == column_kinds.OTHERS or program.mark)
+    ignored = frozenset(column.place for column in columns if column.kind == column_kinds.OTHERS or program.marks)
     first_row = None
     if program.columns:
         columns = _name_columns(columns, program)
@@ -128,7 +128,7 @@ def _name_columns(columns: list[Column], program: ExportingProgram) -> list[Colu
         found = [place for name in headers if (place := places.get(plain_header(name))) is not None]
         free = [place for place in found if place not in kinds]
         kinds |= dict.fromkeys(free if kind in column_kinds.SEVERAL else free[:1], kind)
-    if not program.mark:
+    if not program.marks:
         kinds = {column.place: column.kind for column in columns if column.kind not in program.columns} | kinds
     return [replace(column, kind=kinds.get(column.place, ""), resembles="", tied=False) for column in columns]
 
@@ -162,7 +162,7 @@ def _guess_use(sheet: Sheet, layout: CellarLayout, file_name: str) -> Use:
         return Use.UNUSED
     if layout.table in TABLES_OF_NOTES:
         return Use.NOTES
-    if layout.program.mark:
+    if layout.program.marks:
         return Use.CELLAR
     named = next(filter(None, map(words.find_use, (sheet.name, *sheet.titles[:1], file_name))), None)
     if "target" in layout.kinds and (named is None or COUNTING.isdisjoint(layout.kinds)):

@@ -39,7 +39,7 @@ def adopt_variants(columns: Sequence[Column], sheet: WholeSheet, ignored: Collec
 
 def find_namesakes(sheet: KeptSheet) -> list[list[int]]:
     """Returns the indexes of the rows that have the same name, vintage and colour."""
-    if sheet.layout.program.mark:  # it numbers its wines
+    if sheet.layout.program.marks:  # it gives each wine a name of its own
         return []
     kinds = IDENTIFYING if "name" in sheet.layout.kinds else (*IDENTIFYING, "appellation")
     wines = defaultdict(list)
@@ -67,7 +67,7 @@ def find_additions(sheet: KeptSheet, namesakes: list[list[int]]) -> dict[int, li
 
 def _find_needed_variants(sheet: KeptSheet) -> Iterator[tuple[int, list[str]]]:
     """Yields those that a price list would add. Unlike a grape or a place, a bottle has no other field for them."""
-    if VARIANT not in sheet.layout.kinds:
+    if VARIANT not in sheet.layout.kinds or sheet.layout.program.marks:
         return
     columns = map(sheet.cells_of, (VARIANT, "name", "producer"))
     for index, row in enumerate(zip(*columns, strict=True)):

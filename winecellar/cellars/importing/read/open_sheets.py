@@ -63,7 +63,7 @@ def study_sheet(file: CellarFile, index: int, sheet: Sheet) -> tuple[CellarLayou
     if layout.use is Use.UNUSED:
         return layout, None
     whole = WholeSheet(sheet.header, chain(filter(None, [layout.first_row]), sheet.rows))
-    if layout.program.mark:
+    if layout.program.marks:
         return layout, whole
     if layout.last_line:
         below = frozenset(row.line for row in whole.rows if row.line > layout.last_line)

@@ -20,14 +20,14 @@ from winecellar.cellars.note_fields import MAX_STARS
 
 @dataclass(frozen=True)
 class ExportingProgram:
-    """A program whose exports have the column `mark`. `columns` has the headers of each kind, the best first.
+    """A program whose exports have all headers of one of its `marks`.
 
-    Without a `mark`, its other columns are recognised as in any table. `tables` names an export by the first of these
-    columns that it has.
+    `columns` has the headers of each kind, the best first. Without `marks`, other columns are recognised as in any
+    table. `tables` names an export by the first of these columns that it has.
     """
 
     name: str
-    mark: str = ""
+    marks: Sequence[Collection[str]] = ()
     columns: Mapping[str, Sequence[str]] = field(default_factory=dict)
     tables: Mapping[str, str] = field(default_factory=dict)
     read_text: Callable[[str], str] = cells.parse_text
@@ -39,21 +39,29 @@ class ExportingProgram:
 ANY_PROGRAM = ExportingProgram("")
 WINECELLAR = ExportingProgram(
     "Winecellar",
-    own_format.KEYS,
+    [{own_format.KEYS}],
     {kind: (header,) for header, kind in own_format.COLUMNS.items()},
     read_text=unescape_formula,
     rating_scale=MAX_RATING,
 )
 CELLARTRACKER = ExportingProgram(
     "CellarTracker",
-    "iWine",
+    # Its users choose the columns of an export, and often leave out the number of the wine.
+    [
+        {"iWine"},
+        {"Wine", "Locale", "Varietal"},
+        {"Wine", "MasterVarietal"},
+        {"Wine", "BeginConsume", "EndConsume"},
+        {"Wine", "TotalQuantity", "Pending"},
+    ],
     {
         "source_wine": ("iWine",),
         "name": ("Wine",),
         "producer": ("Producer",),
         "vintage": ("Vintage",),
         "size": ("Size", "BottleSize"),
-        "colour": ("Type", "Color", "Category"),
+        "colour": ("Type", "Color"),
+        "variant": ("Category",),  # Dry, Sparkling, Fortified
         "grapes": ("Varietal", "MasterVarietal"),
         "country": ("Country",),
         "region": ("Region",),
@@ -124,7 +132,11 @@ def plain_header(name: str) -> str:
 def find_program(header: Collection[str]) -> tuple[ExportingProgram, str]:
     """Returns the program that wrote a table, and its name for the table if it has several."""
     names = set(map(plain_header, header))
-    program = next((each for each in (WINECELLAR, CELLARTRACKER) if plain_header(each.mark) in names), ANY_PROGRAM)
+    program = next((each for each in (WINECELLAR, CELLARTRACKER) if _is_marked(names, each)), ANY_PROGRAM)
     if program is ANY_PROGRAM and not names.isdisjoint(map(plain_header, VIVINO.tables)):
         program = VIVINO
     return program, next((table for mark, table in program.tables.items() if plain_header(mark) in names), "")
+
+
+def _is_marked(names: set[str], program: ExportingProgram) -> bool:
+    return any(names.issuperset(map(plain_header, mark)) for mark in program.marks)

@@ -52,6 +52,7 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
                 summary.columns = [(title, kind if kind in note_rows.USED_KINDS else "") for title, kind in columns]
             parsed.table = parsed.table or layout.table
             parsed.has_all |= "status" in layout.kinds
+            parsed.has_whole_names |= bool(layout.program.marks)
         elif cells:
             parsed.ask(labels.SHEET_WITHOUT_QUANTITY.format(sheet=layout.name))
     is_empty = not (parsed.lots or parsed.consumed or parsed.notes or parsed.wishes or parsed.rejected)

@@ -113,7 +113,7 @@ class KeptSheet:
             above = ProducerCells(sheet, layout.columns)
             skipped |= {sheet.rows[index].line: labels.SKIPPED_PRODUCER for index in above.headings}
             self._replace_producers(columns, above.complete())
-        cells = zip(*columns, strict=True) if layout.program.mark else _fill_ditto_marks(columns, sheet)
+        cells = zip(*columns, strict=True) if layout.program.marks else _fill_ditto_marks(columns, sheet)
         self.rows = [
             KeptRow(row.line, picked, row.heading, row.first, row.error, skipped.get(row.line, ""))
             for row, picked in zip(sheet.rows, cells, strict=True)

@@ -146,7 +146,7 @@ class SheetReader:
         elif use is not Use.CONSUMED or row.quantity:
             self.parsed.finished.append(details)
         if counts.consumed:
-            self._add_consumed(row, details, counts.consumed)
+            self._add_consumed(index, row, details, counts.consumed)
         return ""
 
     def _read_heading(self, text: str, name: str, vintage: str) -> bool:
@@ -252,18 +252,20 @@ class SheetReader:
     def _add_bottles(self, index: int, row: Cells, details: BottleDetails, counts: _Counts) -> None:
         if row.tasting_note and (note := self.fields.clean(row.tasting_note)):
             details = details._replace(note=self.fields.shorten("note", f"{details.note}\n{note}".strip()))
-        if not self.layout.program.mark:
-            self.parsed.name_parts[details] = self._find_name_parts(index, row, details)
+        self._keep_name_parts(index, row, details)
         for count, is_ordered in ((counts.in_cellar, False), (counts.on_order, True)):
             if count:
                 self.parsed.add(details, self._make_keys(row, count), count, is_ordered=is_ordered)
                 self.room -= count
 
-    def _find_name_parts(self, index: int, row: Cells, details: BottleDetails) -> NameParts:
+    def _keep_name_parts(self, index: int, row: Cells, details: BottleDetails) -> None:
+        if row.source_wine:  # its number finds the wine under any name
+            return
         name, producer = details.name, self.sheet.written_producers[index]
         if index in self.additions or producer != row.producer:
             name, _ = self.fields.name(row._replace(producer=producer))
-        return NameParts(name, producer, (row.variant, row.grapes, row.appellation or row.region))
+        additions = (row.variant, row.grapes, row.appellation or row.region)
+        self.parsed.name_parts[details] = NameParts(name, producer, additions)
 
     def _make_keys(self, row: Cells, count: int) -> list[str]:
         """Returns the keys of bottles that have a number, or whose purchase has one. Raises RowError."""
@@ -281,7 +283,7 @@ class SheetReader:
         self.numbers[key] += 1
         return self.numbers[key]
 
-    def _add_consumed(self, row: Cells, details: BottleDetails, count: int) -> None:
+    def _add_consumed(self, index: int, row: Cells, details: BottleDetails, count: int) -> None:
         """Adds an entry to the diary, or a tasting note."""
         kind = "consumed_on" if row.consumed_on else "tasted_on"
         on = self.fields.date(kind, getattr(row, kind))
@@ -296,6 +298,8 @@ class SheetReader:
         details = details._replace(
             rating=None, note=details.note if "tasting_note" in self.kinds else "", **NO_MARKET_VALUE
         )
+        if self.layout.program.marks:
+            self._keep_name_parts(index, row, details)
         self.parsed.consumed.append(
             Consumed(details, entry, f"{key}#{self._next_number(key)}", bottle_key, is_tasting=kind == "tasted_on")
         )
