@@ -17,7 +17,7 @@ from django.utils.text import capfirst
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import marked
 from alerts.saved_search import SavedSearch
-from alerts.wording import format_days, format_percent
+from alerts.wording import format_days, format_percent, one_line
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
@@ -587,11 +587,6 @@ def price_change(old: Decimal | None, new: Decimal) -> str | None:
 def describe_shop(name: str, last_seen: str) -> str:
     """Returns the name, or “La Cave (last seen 24 Nov 2026)” if the offer has not been confirmed for days."""
     return f"{one_line(name)} ({last_seen})" if last_seen else one_line(name)
-
-
-def one_line(text: str) -> str:
-    """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
-    return " ".join("".join(char if char.isprintable() else " " for char in text).split())
 
 
 # --- Form fields and their errors ---------------------------------------------------------------------------------

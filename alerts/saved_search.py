@@ -7,6 +7,10 @@ from decimal import Decimal
 from typing import Any
 
 from alerts.wishes import Wish
+from alerts.wording import one_line
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.display_names import with_producer
+from pricing.names.titles import clean_title
 from pricing.search import keywords
 from pricing.search.keywords import TAG_MARK, SearchTerm, TermRole
 from pricing.search.syntax import ParsedSearch, parse_search, without_operators
@@ -36,6 +40,18 @@ class SavedSearch:
     @classmethod
     def for_wish(cls, title: str, wish: Wish) -> SavedSearch:
         return cls(without_operators(title), wish=wish if wish.names_wine else None)
+
+    def with_wine(self, name: str, producer: str, category: str) -> SavedSearch:
+        """Returns a wish for the wine of this name, with the vintage, size and filters of this search."""
+        before = self.wish or Wish.read(self.text)
+        named = Wish.read(name, producer=producer, category=category)
+        size_ml = before.size_ml or named.size_ml
+        wish = replace(named, vintage=before.vintage, non_vintage=before.non_vintage, size_ml=size_ml)
+        full_name = with_producer(name, producer)
+        title = clean_title(full_name, has_vintage=True, size_ml=named.size_ml or BOTTLE_ML) or full_name
+        size = format_size(before.size_ml) if before.size_ml else ""
+        search = self.for_wish(one_line(f"{title} {wish.vintage or ''} {size}"), wish)
+        return replace(self, text=search.text, wish=search.wish)
 
     @classmethod
     def from_json(cls, stored: dict[str, Any]) -> SavedSearch:

@@ -122,6 +122,28 @@ def change_alert(*, alert: Alert, alert_request: AlertRequest, now: datetime) ->
                 _change(twin, _request_for_twin(twin, alert, alert_request), now)
 
 
+def change_coverage(
+    *, alert: Alert, now: datetime, search: SavedSearch | None = None, similar_wine_ids: Sequence[str] = ()
+) -> None:
+    """Gives an alert another search, or more similar wines, and keeps its condition. Raises as `change_alert` does."""
+    alert_request = AlertRequest(
+        kind=Alert.Kind(alert.kind),
+        target=alert.target,
+        percent=alert.percent,
+        low_days=alert.low_days,
+        currency=alert.currency,
+        merchant=alert.merchant,
+        name=alert.name,
+        expires_at=alert.expires_at,
+        includes_untaxed=alert.includes_untaxed,
+        includes_cases=alert.includes_cases,
+        any_vintage=alert.any_vintage,
+        similar_wine_ids=[*(alert.similar_wine_ids or ()), *similar_wine_ids],
+        search=search,
+    )
+    change_alert(alert=alert, alert_request=alert_request, now=now)
+
+
 def _request_for_twin(twin: Alert, changed: Alert, alert_request: AlertRequest) -> AlertRequest:
     """A percentage would give the twin another target."""
     return replace(

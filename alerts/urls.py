@@ -29,6 +29,7 @@ urlpatterns = [
     path("alerts/undo", actions.alerts_undo, name="alerts-undo"),
     path("alerts/<int:pk>", alerts.alert_page, name="alert"),
     path("alerts/<int:pk>/edit", alerts.alert_edit, name="alert-edit"),
+    path("alerts/<int:pk>/accept", actions.alert_accept, name="alert-accept"),
     path("alerts/<int:pk>/pause", actions.alert_pause, name="alert-pause"),
     path("alerts/<int:pk>/resume", actions.alert_resume, name="alert-resume"),
     path("alerts/<int:pk>/snooze", actions.alert_snooze, name="alert-snooze"),

@@ -12,7 +12,7 @@ from functools import partial, wraps
 from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
 from django.http import Http404, HttpRequest, HttpResponse
-from django.shortcuts import redirect
+from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_POST
@@ -20,9 +20,11 @@ from django.views.decorators.http import require_POST
 from alerts import labels, services
 from alerts.models import Alert
 from alerts.services import AlertAction
+from alerts.views import near_names
 from alerts.views.alerts import UNDO, find_alert, read_id
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.selectors import PAGE_SIZE, AlertCard
+from pricing.models import IN_CATALOGUE, Wine
 
 # The alert's page offers a week. The other values are released.
 SNOOZES = {"day": timedelta(days=1), "week": timedelta(days=7), "rise": None}
@@ -77,6 +79,19 @@ def alert_snooze(request: HttpRequest, card: AlertCard) -> HttpResponse:
     snooze = partial(services.apply_snooze, period=SNOOZES.get(request.POST.get("for", ""), SNOOZES["day"]))
     services.apply_to_alerts(user_id=user_id(request), ids=[card.alert.pk], action=snooze, now=timezone.now())
     return _redirect_back(request, card)
+
+
+@_alert_action
+def alert_accept(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    """Accepts a wine with a similar name for an alert that covers nothing."""
+    wine = get_object_or_404(Wine, IN_CATALOGUE, pk=request.POST.get("wine", ""))
+    try:
+        near_names.accept(alert=card.alert, wine=wine, now=timezone.now())
+    except services.AlertRefusedError as error:
+        messages.error(request, str(error))
+    else:
+        messages.success(request, labels.changed(card.alert, confirmed=is_confirmed(request)))
+    return redirect("alert", pk=card.alert.pk)
 
 
 @_alert_action

@@ -12,6 +12,7 @@ from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
 from alerts.views.forms import BaseAlertForm
+from alerts.wording import one_line
 from pricing import labels as pricing_labels
 from pricing.currencies.price_field import PriceField, set_currency
 from pricing.search.explanation import explain
@@ -85,7 +86,7 @@ class SearchAlertForm(BaseAlertForm):
         data = self.cleaned_data
         filters = {name: data[name] for name in (*FILTERS, "low")}
         before = self.alert.saved_search if self.alert and data.get("is_wish") else SavedSearch()
-        return replace(before.with_text(labels.one_line(data["q"])), **filters)
+        return replace(before.with_text(one_line(data["q"])), **filters)
 
     def alert_request(self) -> AlertRequest:
         return replace(super().alert_request(), search=self.saved_search())

@@ -25,6 +25,20 @@ def is_near(own: WineName, listed: WineName) -> bool:
     return not contradict(own, listed) and (_is_shorter(own, listed) or _is_longer(own, listed))
 
 
+def has_same_producer(own: WineName, listed: WineName) -> bool:
+    """Returns whether either name has the producer of the other, allowing for typos.
+
+    Without a stated producer, a name's first telling word stands for it.
+    """
+    own_producer = own._replace(spellings=own.producer) if own.producer else own  # a vineyard is no château
+    return _has_producer_of(listed, own) or _has_producer_of(own_producer, listed)
+
+
+def _has_producer_of(name: WineName, other: WineName) -> bool:
+    words = other.producer - other.common or other.producer or _list_telling_words(other)[:1]
+    return bool(words) and not _find_missing(words, name)
+
+
 def _have_other_numbers(own: WineName, listed: WineName) -> bool:
     ours, theirs = (set(filter(str.isdigit, name.words)) for name in (own, listed))
     return bool(ours and theirs) and ours.isdisjoint(theirs)

@@ -25,6 +25,7 @@ from pricing.search.index import has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
+from pricing.search.same_producer import keep_same_producer
 from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling
 from pricing.search.syntax import ParsedSearch, parse_search
 from pricing.text import fold
@@ -204,7 +205,9 @@ def _add_similar(results: SearchResults, query: Query, search: ParsedSearch) -> 
     if results.count >= FEW_RESULTS or search.has_operators or query.is_literal or not has_name:
         return results
     missing = FEW_RESULTS - results.count
-    closest = _find_closest(query, terms, besides=results.wine_ids)[:missing]
+    closest = _find_closest(query, terms, besides=results.wine_ids)
+    of_producer = keep_same_producer([wine.wine_id for wine in closest], " ".join(term.typed for term in terms))
+    closest = [wine for wine in closest if wine.wine_id in of_producer][:missing]
     wine_ids = dict.fromkeys([*_find_in_usual_spelling(query, terms), *_sort_closest(closest, query.order)])
     others = [wine_id for wine_id in wine_ids if wine_id not in results.wine_ids]
     return replace(results, similar_ids=tuple(others[:missing]))

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from pricing.models import Wine
 from pricing.search.query import Query, find
+from pricing.search.same_producer import keep_same_producer
 from pricing.search.syntax import without_operators
 from pricing.vintages import members_of
 
@@ -14,12 +15,13 @@ MAX_FAMILIES = 10  # of the results; some have no bottle of the size
 
 
 def find_similar_wines(wine: Wine, *, likeliest: Sequence[str] = ()) -> list[str]:
-    """Returns one wine of the same size from each of some other families, after the wines `likeliest`.
+    """Returns one wine of the same size from each of its producer's other families, after the wines `likeliest`.
 
     That is the same vintage if the family has it, or else the one that search shows.
     """
     results = find(Query(text=without_operators(wine.name), one_per_family=True))
-    found_ids = [*likeliest, *results.wine_ids, *results.similar_ids][: len(likeliest) + MAX_FAMILIES]
+    of_producer = keep_same_producer([*results.wine_ids, *results.similar_ids], wine.name, wine.producer)
+    found_ids = [*likeliest, *of_producer[:MAX_FAMILIES]]
     families = dict(Wine.objects.filter(pk__in=found_ids).values_list("pk", "family_id"))
     members = list(members_of(set(families.values())).filter(size_ml=wine.size_ml))
     similar = list(likeliest)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from pricing.names.near_names import is_near
+from pricing.names.near_names import has_same_producer, is_near
 from pricing.names.wine_names import read_wine
 
 
@@ -24,3 +24,21 @@ from pricing.names.wine_names import read_wine
 )
 def test_only_a_longer_or_shorter_name_is_near(own, listed, producer, expected):
     assert is_near(read_wine(own), read_wine(listed, producer=producer)) is expected
+
+
+@pytest.mark.parametrize(
+    ("own", "own_producer", "listed", "producer", "expected"),
+    [
+        ("hollin barolo gullfeather", "", "Hollin Langhe Nebbiolo", "Hollin", True),
+        ("Barolo Gullfeather Hollin", "", "Hollin Barolo", "", True),
+        ("Quilfeather Chablis", "", "Chablis Les Clos", "Domaine Quillfeather", True),
+        ("Gullfeather", "", "Hollin Gullfeather Riserva", "Hollin", True),
+        ("Chambolle-Musigny", "Jacques Hollin", "Domaine J.-F. Hollin Musigny", "", True),
+        ("hollin barolo gullfeather", "", "Zwirbel Riesling Gullfeather", "Zwirbel", False),
+        ("Barolo Cannubi", "Hollin", "Zwirbel Barolo Cannubi", "Zwirbel", False),
+        ("Hollin Cabernet Sauvignon Margaus", "Hollin", "Château Margaux", "Château Margaux", False),
+        ("Bosca Brut", "", "Bosco Brut", "", False),
+    ],
+)
+def test_a_suggestion_has_the_same_producer(own, own_producer, listed, producer, expected):
+    assert has_same_producer(read_wine(own, producer=own_producer), read_wine(listed, producer=producer)) is expected

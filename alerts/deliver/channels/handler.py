@@ -36,6 +36,7 @@ from alerts.deliver.price_check import PRICE_FIELDS, check_prices
 from alerts.eligibility import is_still_wanted, with_owner
 from alerts.events import delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
+from alerts.wording import one_line
 from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.downtime.running_time import read_downtimes
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
@@ -203,8 +204,8 @@ def _event_data(notification: Notification) -> dict[str, Any]:
         "alert_id": notification.alert_id,
         "event_id": notification.event_id,
         "wine_id": notification.wine_id,
-        "wine_name": labels.one_line(notification.wine.full_name),
-        "merchant_name": labels.one_line(notification.merchant_name),
+        "wine_name": one_line(notification.wine.full_name),
+        "merchant_name": one_line(notification.merchant_name),
         "currency": notification.currency,
         "new_price": notification.new_price,
         "old_price": notification.old_price,

@@ -14,6 +14,7 @@ from alerts.deliver.email.compose import message_id
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
 from alerts.deliver.same_offers import group_by_offer
 from alerts.models import Alert, Notification
+from alerts.wording import one_line
 from jobs.email.assembly import assemble_email
 from pricing.money.amounts import format_price
 from pricing.regions.formats import written_for
@@ -86,7 +87,7 @@ def has_same_words(title: str, name: str) -> bool:
 def describe_alert(alert: Alert) -> dict[str, str]:
     size = labels.size_note(alert.wine) if alert.wine else ""
     return {
-        "title": labels.one_line(f"{labels.title(alert)} {size}"),
+        "title": one_line(f"{labels.title(alert)} {size}"),
         "condition": ", ".join(filter(None, (labels.condition(alert), labels.scope(alert)))),
         "url": settings.SITE_URL + reverse("alert", args=[alert.pk]),
         "stop_url": _stop_url(alert),
