@@ -100,7 +100,7 @@ def test_an_estimate_is_no_move_of_the_market_and_does_not_follow_it(alice: Clie
 
 
 @pytest.mark.slow
-def test_an_estimate_counts_for_equal_bottles_that_have_no_other(alice: Client) -> None:
+def test_an_estimate_counts_for_all_bottles_of_its_vintage_and_size(alice: Client) -> None:
     listed(1, "100")
     rows = [
         unlisted(bin="A1"),
@@ -110,8 +110,8 @@ def test_an_estimate_counts_for_equal_bottles_that_have_no_other(alice: Client) 
         unlisted(vintage=VINTAGE - 1),
         unlisted(inside=cellar("bob")),
     ]
-    assert "Saved the estimate for 3 bottles." in take_estimate(alice, rows[0])
-    assert [row.own_value for row in Bottle.objects.order_by("pk")] == [100, 100, 70, None, None, None]
+    assert "Saved the estimate for 4 bottles." in take_estimate(alice, rows[0])
+    assert [row.own_value for row in Bottle.objects.order_by("pk")] == [100, 100, 100, None, None, None]
 
 
 def test_only_current_offers_that_count_for_the_reader_are_used(alice: Client) -> None:

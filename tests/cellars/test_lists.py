@@ -60,7 +60,7 @@ def test_each_row_has_the_rating_of_its_wines_page_in_a_cellar_of_namesakes(alic
     mine = find_cellar(person().pk)
 
     def label():
-        name = chance.choice(["Anna", "Bona", "Cara", "Dora", "Erna", "Fina", "Listed 5"])
+        name = chance.choice(["Anna", "Bona", "Cara", "Dora", "Erna", "Fina", "Gina", "Hera", "Ilka", "Listed 5"])
         return {"name": name, "colour": chance.choice(["", "red", "white"]), "vintage": chance.choice([2016, None])}
 
     def day():
@@ -69,8 +69,8 @@ def test_each_row_has_the_rating_of_its_wines_page_in_a_cellar_of_namesakes(alic
     rows = []
     for _ in range(70):
         rating = {"rating": chance.choice([None, 88, 88]), "author_id": mine.author_id, "purchased_on": day()}
-        rows.append(bottle(chance.choice([*wines, *[None] * 30]), **label(), **rating))
-    for row in chance.sample(rows, 10):
+        rows.append(bottle(chance.choice([*wines, *[None] * 60]), **label(), **rating))
+    for row in chance.sample(rows, 20):
         rating = {"rating": chance.randint(60, 80), "author_id": mine.author_id}
         Consumption.objects.create(cellar=mine, bottle=row, quantity=1, on=day(), **rating)
     for points in range(81, 100):

@@ -301,7 +301,8 @@ def test_changing_the_currency_converts_every_amount(
     montrose = full.bottles.get(name="Ch. Montrose")
     page = get(alice, f"/cellar/bottles/{montrose.pk}/edit")
     assert [row[-1] for row in page.table("Based on")] == ["≈ €50.00", "≈ €50.00"]
-    assert re.findall(r"\$[0-9]+", page.words) == ["$110"]
+    assert re.findall(r"\$[0-9]+", page.words) == []
+    assert "≈ €55.00 ($110.00)" in get(alice, f"/cellar/wines/bottle/{montrose.pk}").words
     assert person("alice").currency == "EUR"
 
 

@@ -21,14 +21,14 @@ def shop(name):
     return Merchant.objects.get_or_create(pk=f"mch_{name}", defaults=defaults)[0]
 
 
-def sell(name, prices):
+def sell(name, prices, **options):
     """Lets a shop list titles at their prices. A title may be followed by `| producer | category`."""
     listed = []
     for line, price in prices.items():
         title, producer, category = [*(part.strip() for part in line.split("|")), "", ""][:3]
         details = read_listing(title, producer=producer, category=category or "Wine")
         listed.append(ListedPrice(title, details, Decimal(price), "USD", timezone.now()))
-    record_prices(merchant=shop(name), prices=listed, attributes={}, now=timezone.now())
+    record_prices(merchant=shop(name), prices=listed, attributes={}, now=timezone.now(), **options)
 
 
 def wine_of(title):

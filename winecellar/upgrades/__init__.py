@@ -16,7 +16,7 @@ from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions, terms
 from winecellar.upgrades.from_0_2 import personal_links, private_names
 from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches
-from winecellar.upgrades.from_0_5 import unchanged_pages
+from winecellar.upgrades.from_0_5 import further_purchases, unchanged_pages
 from winecellar.upgrades.rematching.refused import match_refused
 from winecellar.upgrades.rematching.steps import match_again
 from winecellar.upgrades.rematching.wine_keys import renew_keys
@@ -47,4 +47,5 @@ CONVERSIONS = [
     conversion("missing-rows", missing_rows.convert),
     conversion("stored-searches", searches.convert),
     conversion("unchanged-pages", unchanged_pages.forget_etags),
+    conversion("further-purchases", further_purchases.fill_all_gaps),
 ]

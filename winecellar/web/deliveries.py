@@ -15,6 +15,7 @@ from django.views.decorators.http import require_POST
 from pricing.constants import LARGEST_PRICE
 from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.services import CellarRefusedError, add_bottles, get_or_create_cellar
+from winecellar.cellars.my_wines.services import join_purchase
 from winecellar.purchases.models import Purchase
 from winecellar.purchases.services import confirm_arrival
 from winecellar.templatetags.cellar import bottle_count
@@ -32,10 +33,9 @@ def purchase_arrived(request: HttpRequest, pk: int) -> HttpResponse:
             if purchase is None:
                 return redirect("purchase", pk=pk)
             cellar = get_or_create_cellar(user_id=request.user.pk, now=now)
-            wine = purchase.item.wine
-            bottle = add_bottles(
-                cellar=cellar, quantity=purchase.quantity, details=_details(purchase), wine=wine, now=now
-            )
+            wine, details = purchase.item.wine, _details(purchase)
+            bottle = add_bottles(cellar=cellar, quantity=purchase.quantity, details=details, wine=wine, now=now)
+            join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now)
     except Purchase.DoesNotExist as error:
         raise Http404("No such purchase of this person") from error
     except CellarRefusedError as error:

@@ -79,9 +79,8 @@ def test_a_corrected_name_takes_along_the_notes_that_were_written_under_it(alice
     held = bottle(name="Pomard", created_at=timezone.now())
     note("At home", name="Pomard", producer="")
     post(alice, f"/cellar/bottles/{held.pk}/edit", **DETAILS)
-    assert "At home" in get(alice, page_of(held))
-    assert "At a restaurant" in get(alice, page_of(earlier))
-    assert "At home" not in get(alice, page_of(earlier))
+    for page in (get(alice, page_of(held)), get(alice, page_of(earlier))):
+        assert "At home" in page and "At a restaurant" in page and "Pomard" not in page
 
 
 @pytest.mark.slow

@@ -10,8 +10,9 @@ from tests.cellars.household.cast import DETAILS, get, post
 from tests.cellars.my_wines.cast import note, page_of
 from tests.cellars.photos.cast import photograph
 from tests.cellars.wine_page.test_page import action
-from tests.families.shops import emails, sell
+from tests.families.shops import sell
 from tests.pages.html import Page
+from tests.searches.shops import emails
 from winecellar.cellars.models import Bottle
 
 pytestmark = pytest.mark.slow
@@ -66,7 +67,7 @@ def test_my_alert_reports_a_bottle_that_no_shop_had(alice, listed, name, vintage
     sell("a", listed)
     own(alice, name, vintage)
     create_alert(alice, first_result(alice, name))
-    sell("a", {arrival: "41"})
+    sell("a", {arrival: "41"}, has_arrivals=True)
     (email,) = emails()
     assert "$41.00" in email.body
 
@@ -76,6 +77,6 @@ def test_a_note_does_not_become_the_magnum_that_a_shop_lists(alice, vintage):
     sell("a", MAGNUM)
     emails()
     create_alert(alice, page_of(note("Cedar", name="Château Clerc Milon", producer="", vintage=vintage)))
-    sell("a", {"Château Clerc Milon 2020 75cl": "61"})
+    sell("a", {"Château Clerc Milon 2020 75cl": "61"}, has_arrivals=True)
     (email,) = emails()
     assert "$61.00" in email.body

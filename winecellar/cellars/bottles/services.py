@@ -1,4 +1,4 @@
-"""Changes cellars and bottles for those who use them. Only this module, notes, imports and the household do.
+"""Changes cellars and bottles for those who use them. my_wines/services.py extends a change to all of a wine's rows.
 
 Each function is one transaction that locks the row it changes, so that two requests cannot consume the same bottle.
 Bottles of other cellars raise DoesNotExist. In a shared cellar, only its author changes a rating or note.
@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from datetime import date, datetime
-from decimal import Decimal
 from typing import Any
 
 from django.conf import settings
 from django.contrib.auth import get_user_model
 from django.db import transaction
-from django.db.models import F, Q, QuerySet, Sum
+from django.db.models import F, QuerySet, Sum
 
 from pricing.currencies.display_currency import shown_currency
 from pricing.models import Wine
@@ -23,7 +22,7 @@ from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.authors import find_other_author, keep_entries_of_others, keep_notes_of_others
 from winecellar.cellars.bottles.keys import new_key
-from winecellar.cellars.matching.candidates import BottleLabel, read_label
+from winecellar.cellars.matching.candidates import read_label
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.matching.own_vintage import is_other_vintage
 from winecellar.cellars.matching.questions import select_asked
@@ -140,16 +139,14 @@ def update_bottles(
         if _changes_note(bottle, details):
             check_author(cellar, bottle)
             author_id = cellar.author_id
-        label, grapes = read_label(bottle), bottle.grapes
-        _save(bottle, now, quantity=quantity, author_id=author_id, **details)
-        if read_label(bottle) == label and bottle.grapes == grapes:
-            return bottle
-        _rename_notes(bottle, label)
-        if bottle.linked_by == MatchedBy.NAME:  # by the name that it had
-            _save(bottle, now, wine=None, linked_by="", wants_wine=True)
-        elif bottle.wine and is_other_vintage(bottle, bottle.wine):
-            _save(bottle, now, wants_wine=True, **_make_link(bottle, bottle.wine))
-        return _match(bottle)
+        return _change(bottle, now, quantity=quantity, author_id=author_id, **details)
+
+
+def correct_bottles(*, cellar: Cellar, corrections: Mapping[int, Mapping[str, Any]], now: datetime) -> None:
+    """Changes details of several rows, which are given by their IDs."""
+    with transaction.atomic():
+        for bottle in _lock_rows(cellar.bottles.filter(pk__in=corrections)):
+            _change(bottle, now, **corrections[bottle.pk])
 
 
 def consume_bottles(
@@ -273,21 +270,6 @@ def move_rows(
         return sum(bottle.quantity for bottle in bottles)
 
 
-def set_estimate(*, cellar: Cellar, bottle_id: int, amount: Decimal | None, currency: str, now: datetime) -> int:
-    """Sets or removes the owner's estimate of a row, and of all with its label, wine and estimate.
-
-    Returns the number of their bottles.
-    """
-    with transaction.atomic():
-        row = cellar.bottles.get(pk=bottle_id)
-        same_wine = cellar.bottles.filter(wine=row.wine_id, **read_label(row)._asdict())
-        held = same_wine.filter(Q(quantity__gt=0) | Q(on_order__gt=0) | Q(pk=bottle_id))
-        bottles = _lock_rows(held.filter(own_value=row.own_value, own_currency=row.own_currency))
-        for bottle in bottles:
-            _save(bottle, now, own_value=amount, own_currency=currency if amount else "")
-        return sum(bottle.quantity + bottle.on_order for bottle in bottles)
-
-
 def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetime, any_vintage: bool = False) -> Bottle:
     """Links bottles to a wine or its family, as `add_bottles` does, or to none. Only their owner changes that again."""
     with transaction.atomic():
@@ -375,18 +357,23 @@ def _make_link(bottle: Bottle, wine: Wine | None, *, any_vintage: bool = False) 
     return unlinked | {"wine": wine, "linked_by": MatchedBy.PERSON.value}
 
 
+def _change(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
+    """Saves fields, and matches the bottle again if they describe its wine."""
+    label, grapes = read_label(bottle), bottle.grapes
+    _save(bottle, now, **fields)
+    if read_label(bottle) == label and bottle.grapes == grapes:
+        return bottle
+    if bottle.linked_by == MatchedBy.NAME:  # by the name that it had
+        _save(bottle, now, wine=None, linked_by="", wants_wine=True)
+    elif bottle.wine and is_other_vintage(bottle, bottle.wine):
+        _save(bottle, now, wants_wine=True, **_make_link(bottle, bottle.wine))
+    return _match(bottle)
+
+
 def _match(bottle: Bottle) -> Bottle:
     match_changed_bottles([bottle.pk])
     bottle.refresh_from_db()
     return bottle
-
-
-def _rename_notes(bottle: Bottle, old: BottleLabel) -> None:
-    """Notes that were written under a bottle's name follow it, when no other bottle has that name."""
-    old_name = {"cellar": bottle.cellar_id, "name": old.name, "producer": old.producer}
-    if not Bottle.objects.filter(**old_name).exists():
-        notes = Consumption.objects.filter(**old_name, source_key="", created_at__gte=bottle.created_at)
-        notes.update(name=bottle.name, producer=bottle.producer)
 
 
 def _changes_note(row: Bottle | Consumption, fields: Mapping[str, Any]) -> bool:

@@ -14,6 +14,7 @@ from winecellar.cellars.importing.compare.refreshes import Refresh
 from winecellar.cellars.importing.selectors import select_imports
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
+from winecellar.cellars.my_wines.services import following_renames
 
 
 def undo_import(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
@@ -24,7 +25,7 @@ def undo_import(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
         if import_.state != Import.State.APPLIED:
             return None
         kept = undo_notes(import_)
-        with keeping_notes(cellar):
+        with keeping_notes(cellar), following_renames(cellar=cellar, bottle_ids=_list_renamed(import_), now=now):
             Bottle.objects.filter(imported_by=import_, changed_at__isnull=True).delete()
             kept += _restore_bottles(import_)
         _undo_refreshes(import_)
@@ -33,6 +34,11 @@ def undo_import(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
         import_.replaced, import_.refreshed, import_.notes = [], [], []
         import_.save(update_fields=["state", "undone_at", "replaced", "refreshed", "notes"])
         return kept + Bottle.objects.filter(imported_by=import_).count()
+
+
+def _list_renamed(import_: Import) -> list[int]:
+    """Returns the rows that got another name, but stayed the same wine."""
+    return [each["id"] for each in import_.replaced if "name" in each["before"] and "wine_id" not in each["before"]]
 
 
 def _restore_bottles(import_: Import) -> int:
@@ -50,7 +56,7 @@ def _restore_bottles(import_: Import) -> int:
 
 def _undo_refreshes(import_: Import) -> None:
     """A value that a later import has replaced stays. Undoing that import then also goes back beyond this one."""
-    replace_values(import_, old="after", new="before")
+    replace_values(import_, import_.refreshed, old="after", new="before")
     if not import_.refreshed:
         return
     earlier = {_identify(refresh, "after"): refresh["before"] for refresh in import_.refreshed}

@@ -8,6 +8,7 @@ from winecellar.cellars.models import Bottle
 MATCHED = "Matched to {wine}."
 FAMILY_MATCHED = "Matched to {wine}. Your bottles get a shop price when a shop lists their vintage."
 MATCH_REMOVED = "Match removed. We won’t match these bottles again unless you choose a wine."
+ALERT_STAYS = "Your alert still watches {wine}. If that is the wrong wine, delete it under “My alerts”."
 GUESS_DECLINED = "We won’t suggest {wine} for these bottles again."
 GUESS_OUTDATED = "This question is no longer open."
 

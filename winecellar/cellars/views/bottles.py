@@ -7,14 +7,17 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
+from pricing.names.display_names import with_producer
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.authors import find_other_author
 from winecellar.cellars.bottles.forms import BottleForm, EstimateForm, MoveForm
 from winecellar.cellars.bottles.selectors import find_bottle
-from winecellar.cellars.matching.labels import confirm_match
+from winecellar.cellars.matching.labels import ALERT_STAYS, confirm_match
 from winecellar.cellars.models import Bottle, BottlePhoto, Cellar
+from winecellar.cellars.my_wines import services as my_wines
 from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.my_wines.selectors import load_records
+from winecellar.cellars.my_wines.wine_alerts import leaves_alert_behind
 from winecellar.cellars.valuation.history import bottle_value_history
 from winecellar.cellars.valuation.labels import format_source
 from winecellar.cellars.valuation.values_now import sum_worth
@@ -25,6 +28,7 @@ from winecellar.cellars.views.helpers import (
     get_query_text,
     own_cellar,
     show_wine,
+    signed_in_user,
 )
 from winecellar.cellars.views.notes import save_posted_rating
 from winecellar.cellars.views.wine_search import search_wines
@@ -46,8 +50,9 @@ def bottle_edit(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     bottle = find_bottle(cellar, pk)
     form = _make_form(cellar, bottle, request.POST or None)
     if request.method == "POST" and form.is_valid():
+        change = services.update_bottles if request.POST.get("only_this_purchase") else my_wines.edit_purchase
         try:
-            bottle = services.update_bottles(
+            bottle = change(
                 cellar=cellar,
                 bottle_id=pk,
                 quantity=form.cleaned_data["quantity"],
@@ -85,6 +90,7 @@ def _edit_page(
         "form": form,
         "version": request.POST.get("version", bottle.version),
         "other_author": find_other_author(cellar, bottle),
+        "has_others": len(find_my_wine(cellar, BOTTLE, bottle.pk).bottle_ids) > 1,
         "move_form": move_form or MoveForm(initial=place, auto_id=MOVE_IDS),
         "has_photo": BottlePhoto.objects.filter(bottle=bottle).exists(),
         "worth": sum_worth(cellar, now=timezone.now(), ids=[bottle.pk]),
@@ -102,8 +108,11 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         wine_id = request.POST.get("wine", "")
         wine = find_wine(wine_id) if wine_id else None
         any_vintage = "any_vintage" in request.POST
-        bottle = services.link_wine(cellar=cellar, bottle_id=pk, wine=wine, any_vintage=any_vintage, now=timezone.now())
+        former, now = bottle.wine or bottle.relative, timezone.now()
+        bottle = my_wines.match_wine(cellar=cellar, bottle_id=pk, wine=wine, any_vintage=any_vintage, now=now)
         messages.success(request, confirm_match(bottle))
+        if former and leaves_alert_behind(signed_in_user(request).pk, former=former, chosen=wine):
+            messages.info(request, ALERT_STAYS.format(wine=with_producer(former.name, former.producer)))
         return show_wine(pk)
     text = get_query_text(request, "wine") if "wine" in request.GET else bottle.full_name
     search = search_wines(request, text, only_listed=True)
@@ -117,7 +126,7 @@ def bottle_estimate(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespon
     form = EstimateForm(request.POST)
     if not form.is_valid():
         raise BadRequest("An estimate needs an amount above 0 and a currency")
-    changed = services.set_estimate(cellar=cellar, bottle_id=pk, now=timezone.now(), **form.cleaned_data)
+    changed = my_wines.set_estimate(cellar=cellar, bottle_id=pk, now=timezone.now(), **form.cleaned_data)
     text = labels.ESTIMATE_SAVED if form.cleaned_data["amount"] else labels.ESTIMATE_REMOVED
     messages.success(request, text.format(bottles=bottle_count(changed)))
     return show_wine(pk)

@@ -1,4 +1,4 @@
-"""Gives bottles the newer market values and the grapes that compare/refreshes.py has found."""
+"""Writes what an import changes without asking, as compare/refreshes.py and other_purchases.py have found it."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ from django.db import connection
 from psycopg import sql
 
 from winecellar.cellars.importing.compare.differences import GRAPES
-from winecellar.cellars.importing.compare.refreshes import MARKET_VALUE
+from winecellar.cellars.importing.compare.refreshes import MARKET_VALUE, Refresh
 from winecellar.cellars.models import Bottle, Import
+from winecellar.cellars.my_wines.shared_facts import ESTIMATE, WINDOW
 
 # One statement, since a cellar can have a hundred thousand values. It leaves out fields that have changed meanwhile.
 REPLACE = sql.SQL("""
@@ -24,25 +25,27 @@ REPLACE = sql.SQL("""
 """)
 
 
-def refresh_bottles(import_: Import) -> None:
-    replace_values(import_, old="before", new="after")
+def refresh_bottles(import_: Import, refreshes: Sequence[Refresh]) -> None:
+    """Writes the new values, and adds them to the import's `refreshed`, from which they can be undone."""
+    replace_values(import_, refreshes, old="before", new="after")
+    import_.refreshed = [*import_.refreshed, *refreshes]
 
 
-def replace_values(import_: Import, *, old: str, new: str) -> None:
+def replace_values(import_: Import, refreshes: Sequence[Refresh], *, old: str, new: str) -> None:
     """`old` and `new` are “before” and “after”, or the other way round to undo the import."""
-    if not import_.refreshed:
+    if not refreshes:
         return
-    bottles = Bottle.objects.filter(cellar=import_.cellar_id, pk__in={refresh["id"] for refresh in import_.refreshed})
+    bottles = Bottle.objects.filter(cellar=import_.cellar_id, pk__in={refresh["id"] for refresh in refreshes})
     list(bottles.select_for_update().order_by("pk").values_list("pk"))  # locks them in the usual order
-    for fields in (MARKET_VALUE, GRAPES):
-        refreshes = [refresh for refresh in import_.refreshed if fields[0] in refresh[new]]
+    for fields in (MARKET_VALUE, GRAPES, WINDOW.fields, ESTIMATE.fields):
+        of_fields = [refresh for refresh in refreshes if fields[0] in refresh[new]]
         statement = REPLACE.format(
             fields=sql.SQL(", ").join(map(sql.Identifier, fields)),
             new_fields=_qualify("later", fields),
             old_fields=_qualify("earlier", fields),
             stored_fields=_qualify("bottle", fields),
         )
-        encoded = json.dumps(refreshes, cls=DjangoJSONEncoder)
+        encoded = json.dumps(of_fields, cls=DjangoJSONEncoder)
         with connection.cursor() as cursor:
             cursor.execute(
                 statement.as_string(), {"refreshes": encoded, "old": old, "new": new, "cellar": import_.cellar_id}

@@ -19,6 +19,7 @@ from winecellar.cellars.importing.apply import wish_lists
 from winecellar.cellars.importing.apply.changed_bottles import list_changed_rows, update_bottles
 from winecellar.cellars.importing.apply.new_bottles import add_new_bottles
 from winecellar.cellars.importing.apply.notes import write_notes
+from winecellar.cellars.importing.apply.other_purchases import find_copies
 from winecellar.cellars.importing.apply.refreshes import refresh_bottles
 from winecellar.cellars.importing.compare.differences import Difference
 from winecellar.cellars.importing.match import BottleIdentity
@@ -27,6 +28,8 @@ from winecellar.cellars.importing.preview.report import make_report
 from winecellar.cellars.importing.selectors import select_imports
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
+from winecellar.cellars.my_wines.purchases import take_over_matches
+from winecellar.cellars.my_wines.services import following_renames
 
 UNLISTED = "unlisted"  # stands for the suggested differences that the preview has no room for
 
@@ -58,15 +61,18 @@ def apply_import(
         import_.save(update_fields=["cellar", "added_by"])
         plan = make_plan(import_, *_load_matches(import_, accepted, chosen_wines))
         add_new_bottles(import_, plan, now)
-        import_.refreshed = plan.refreshes
-        refresh_bottles(import_)
+        refresh_bottles(import_, plan.refreshes)
         changed = _choose_differences(import_, plan, differences)
-        import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
+        renamed = [each.row.id for each in changed if "name" in each.values and not each.is_other_wine]
+        with following_renames(cellar=cellar, bottle_ids=renamed, now=now):
+            import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
         _sign_new_rows(import_, cellar.author_id, now)
         _adopt_rows(plan, cellar.author_id)
         import_.notes = write_notes(cellar, plan.notes, now)
         import_.save(update_fields=["notes"])
+        take_over_matches(cellar, import_.bottles.all())
         match_changed_bottles([*import_.bottles.values_list("pk", flat=True), *list_changed_rows(import_)])
+        refresh_bottles(import_, list(find_copies(cellar, plan.held)))
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.report["wished_wines"] = []  # target prices are personal, and only the preview shows them
         import_.state, import_.applied_at = Import.State.APPLIED, now
