@@ -99,12 +99,12 @@ def test_the_proxys_limits_in_the_docs_are_ours() -> None:
     """Each in megabytes, by the address it is for."""
     page = (Path(settings.BASE_DIR) / "docs/hosting/scaling.md").read_text()
     documented = {
-        where: int(size) for where, size in re.findall(r"location (\S+) .*client_max_body_size (\d+)m;", page)
+        where: int(size) for where, size in re.findall(r"location (\S+) {\s+client_max_body_size (\d+)m;", page)
     }
-    (elsewhere,) = re.findall(r"^client_max_body_size (\d+)m;", page, re.MULTILINE)
+    elsewhere = documented.pop("/")
     room = settings.UPLOAD_FORM_BYTES // MEGABYTE
     ours = {reverse(name): most // MEGABYTE + room for name, most in settings.UPLOAD_LIMITS.items()}
-    assert int(elsewhere) == settings.DATA_UPLOAD_MAX_MEMORY_SIZE // MEGABYTE
+    assert elsewhere == settings.DATA_UPLOAD_MAX_MEMORY_SIZE // MEGABYTE
     assert documented == {**ours, "/feeds/v1/catalogues": settings.CATALOGUE_MAX_BYTES // MEGABYTE}
 
 

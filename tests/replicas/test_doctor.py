@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+from dataclasses import replace
 
 import pytest
 from django.utils import timezone
@@ -17,12 +18,10 @@ from winecellar.embedded_postgres import ROOT
 pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
-def test_a_replica_that_has_lost_its_primary_is_named(replica: Standby, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_replica_that_has_lost_its_primary_is_named(replica: Standby) -> None:
     assert [finding.level for finding in check_replicas()] == ["ok"]
     try:
-        with monkeypatch.context() as patch:
-            patch.setattr(replica, "source", "")
-            replica.delay("0")  # writes the settings
+        replace(replica, source="").delay("0")  # writes the settings
         wait_until(lambda: not replica.ask("SELECT count(*) FROM pg_stat_wal_receiver"), what="the replica is cut off")
         assert ["not connected" in finding.message for finding in check_replicas()] == [True]
     finally:
