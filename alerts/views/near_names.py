@@ -36,7 +36,8 @@ def near_search(search: SavedSearch) -> NearNames:
         return NearNames([])
     results = find(Query(text=search.text, one_per_family=True))
     named = search.wish or Wish.read(search.text)
-    wine_ids = keep_same_producer([*results.wine_ids, *results.similar_ids], named.name, named.producer)
+    found_ids = [*results.wine_ids, *results.similar_ids]
+    wine_ids = keep_same_producer(found_ids, named.name, named.producer, named.category)
     rows = list_wines(wine_ids[:WINES_SHOWN], now=timezone.now())
     is_mended = rows and results.corrected and list_covered(search.with_text(results.corrected), limit=1)
     acceptable = [row.wine for row in rows if wish_for(search, row.wine) != search]

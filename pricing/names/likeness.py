@@ -114,7 +114,7 @@ def _has_place_outside(places: Words, others: Words) -> bool:
 def _have_other_producers(one: WineName, other: WineName) -> bool:
     """Returns whether each names a producer that the other does not. One alone may be the owner of the estate."""
     # CONTRADICTORY: “Anne Gros Richebourg” / “Michel Gros Richebourg”
-    if _has_other_given_name(one, other) and _has_other_given_name(other, one):
+    if have_other_given_names(one, other):
         return True
     missing, extra = one.producer - other.spellings, other.producer - one.spellings
     if not (missing and extra):
@@ -124,6 +124,10 @@ def _have_other_producers(one: WineName, other: WineName) -> bool:
         return False
     # CONTRADICTORY: “Barolo Cannubi” by “Damilano” / “Barolo Cannubi” by “Brezza”
     return _compare_spelling(missing, extra) is Likeness.DIFFERENT
+
+
+def have_other_given_names(one: WineName, other: WineName) -> bool:
+    return _has_other_given_name(one, other) and _has_other_given_name(other, one)
 
 
 def _has_other_given_name(one: WineName, other: WineName) -> bool:

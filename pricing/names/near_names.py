@@ -5,11 +5,12 @@ The matcher has turned it down already. But collectors write less than shops (�
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from rapidfuzz.distance import OSA
 
-from pricing.names.likeness import contradict
+from pricing.names.likeness import contradict, have_other_given_names
+from pricing.names.vocabulary import PLACES
 from pricing.names.wine_names import WineName
 
 MIN_LENGTH_OF_TYPO = 7  # “Lafitte” may be Lafite, but Bosca is not Bosco
@@ -26,16 +27,27 @@ def is_near(own: WineName, listed: WineName) -> bool:
 
 
 def has_same_producer(own: WineName, listed: WineName) -> bool:
-    """Returns whether either name has the producer of the other, allowing for typos.
+    """Returns whether either name has the producer of the other, allowing for typos."""
+    if have_other_given_names(own, listed) or _have_other_countries(own, listed):
+        return False
+    if _has_all(_guess_producer(own), listed):
+        return True
+    if own.producer:  # then only a shorter form of it counts: the rest of its name may be a vineyard
+        return _has_all(listed.producer, own._replace(spellings=own.producer))
+    return _has_all(_guess_producer(listed), own)
 
-    Without a stated producer, a name's first telling word stands for it.
-    """
-    own_producer = own._replace(spellings=own.producer) if own.producer else own  # a vineyard is no château
-    return _has_producer_of(listed, own) or _has_producer_of(own_producer, listed)
+
+def _have_other_countries(own: WineName, listed: WineName) -> bool:
+    ours, theirs = ({PLACES[place].country for place in name.origins} for name in (own, listed))
+    return bool(ours and theirs) and ours.isdisjoint(theirs)
 
 
-def _has_producer_of(name: WineName, other: WineName) -> bool:
-    words = other.producer - other.common or other.producer or _list_telling_words(other)[:1]
+def _guess_producer(name: WineName) -> Collection[str]:
+    """Returns the words of the stated producer, or else the first telling word."""
+    return name.producer or _list_telling_words(name)[:1]
+
+
+def _has_all(words: Collection[str], name: WineName) -> bool:
     return bool(words) and not _find_missing(words, name)
 
 

@@ -20,7 +20,7 @@ def find_similar_wines(wine: Wine, *, likeliest: Sequence[str] = ()) -> list[str
     That is the same vintage if the family has it, or else the one that search shows.
     """
     results = find(Query(text=without_operators(wine.name), one_per_family=True))
-    of_producer = keep_same_producer([*results.wine_ids, *results.similar_ids], wine.name, wine.producer)
+    of_producer = keep_same_producer([*results.wine_ids, *results.similar_ids], wine.name, wine.producer, wine.country)
     found_ids = [*likeliest, *of_producer[:MAX_FAMILIES]]
     families = dict(Wine.objects.filter(pk__in=found_ids).values_list("pk", "family_id"))
     members = list(members_of(set(families.values())).filter(size_ml=wine.size_ml))

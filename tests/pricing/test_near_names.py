@@ -37,6 +37,10 @@ def test_only_a_longer_or_shorter_name_is_near(own, listed, producer, expected):
         ("hollin barolo gullfeather", "", "Zwirbel Riesling Gullfeather", "Zwirbel", False),
         ("Barolo Cannubi", "Hollin", "Zwirbel Barolo Cannubi", "Zwirbel", False),
         ("Hollin Cabernet Sauvignon Margaus", "Hollin", "Château Margaux", "Château Margaux", False),
+        ("Hollin Gullfeather Pinot Noir", "Hollin Gullfeather", "Hollin Pinot Noir Zwirbel", "", False),
+        ("Bruno Hollin Barbaresco", "Bruno Hollin", "Barbaresco Franco Hollin", "", False),
+        ("Gullfeather Merlot", "Hollin Zwirbel", "Merlot Riserva", "Zwirbel", True),
+        ("Hollin Napa Valley Merlot", "Hollin", "Château Hollin Saint-Julien", "", False),
         ("Bosca Brut", "", "Bosco Brut", "", False),
     ],
 )
