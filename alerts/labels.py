@@ -17,7 +17,7 @@ from django.utils.text import capfirst
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import marked
 from alerts.saved_search import SavedSearch
-from alerts.wording import format_days, format_percent, one_line
+from alerts.wording import format_days, format_percent
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
@@ -28,6 +28,7 @@ from pricing.offers.labels import describe_tax
 from pricing.regions.dates import format_clock, format_date, format_day, format_month
 from pricing.regions.formats import current_format
 from pricing.stockists import Stockist, Trouble
+from pricing.text import one_line
 from pricing.visibility import SHOP_LINKS
 
 KINDS = [

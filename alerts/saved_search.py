@@ -7,13 +7,13 @@ from decimal import Decimal
 from typing import Any
 
 from alerts.wishes import Wish
-from alerts.wording import one_line
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import with_producer
 from pricing.names.titles import clean_title
 from pricing.search import keywords
 from pricing.search.keywords import TAG_MARK, SearchTerm, TermRole
 from pricing.search.syntax import ParsedSearch, parse_search, without_operators
+from pricing.text import one_line
 
 EVERY_WINE = f"!'{TAG_MARK}'"  # a tsquery: no document has this lexeme
 ANY_WORD = ""  # the key word of a search without words

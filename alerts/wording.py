@@ -11,8 +11,3 @@ def format_percent(percent: Decimal) -> str:
 def format_days(count: int) -> str:
     """Returns “1 day” or “90 days”."""
     return "1 day" if count == 1 else f"{count} days"
-
-
-def one_line(text: str) -> str:
-    """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
-    return " ".join("".join(char if char.isprintable() else " " for char in text).split())

@@ -44,3 +44,8 @@ def join_initials(folded: str) -> str:
 def is_text(cell: str) -> bool:
     """Returns whether a table's cell has words, and not a number, a code or a link."""
     return sum(map(str.isalpha, cell[:50])) >= 3 and "://" not in cell
+
+
+def one_line(text: str) -> str:
+    """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
+    return " ".join("".join(char if char.isprintable() else " " for char in text).split())

@@ -12,7 +12,6 @@ from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
 from alerts.views.forms import BaseAlertForm
-from alerts.wording import one_line
 from pricing import labels as pricing_labels
 from pricing.currencies.price_field import PriceField, set_currency
 from pricing.search.explanation import explain
@@ -20,6 +19,7 @@ from pricing.search.keywords import MAX_SEARCH_LENGTH
 from pricing.search.price_limits import PriceLimit
 from pricing.search.query import split_price_limit
 from pricing.search.syntax import parse_search
+from pricing.text import one_line
 from pricing.views import WineFilterForm
 
 FILTERS = ("vintage", "colour", "region", "shop")

@@ -33,6 +33,7 @@ from alerts.views.search_form import SearchAlertForm
 from alerts.views.searches import render_search_form
 from pricing.models import Wine
 from pricing.selectors import merchant_names
+from pricing.text import one_line
 from security import rate_limits
 from security.signed_links import LinkSigner
 from winecellar.accounts import labels as account_labels
@@ -92,7 +93,7 @@ def _request_alert(request: HttpRequest, form: BaseAlertForm, wine: Wine | None,
         )
         url = settings.SITE_URL + reverse("alert-activate", args=[SIGNER.bound_to(pending.nonce).sign(str(pending.pk))])
         # Anybody can have this email sent to any address, so it does not repeat the words of a search.
-        wine_name = Truncator(labels.one_line(wine.display_name)).chars(LONGEST_NAME) if wine else labels.YOUR_SEARCH
+        wine_name = Truncator(one_line(wine.display_name)).chars(LONGEST_NAME) if wine else labels.YOUR_SEARCH
         text = compose("alert_requested", {"wine": wine_name, "activate_url": url}, to=email)
         if accounts.queue_email(to=email, user=None, email=text, now=now) is None:
             pending.delete()

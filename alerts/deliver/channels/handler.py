@@ -36,7 +36,6 @@ from alerts.deliver.price_check import PRICE_FIELDS, check_prices
 from alerts.eligibility import is_still_wanted, with_owner
 from alerts.events import delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
-from alerts.wording import one_line
 from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.downtime.running_time import read_downtimes
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
@@ -48,6 +47,7 @@ from jobs.messages import Message, dumps
 from jobs.outbox import follow_up, publish
 from pricing.money.conversion import original_of
 from pricing.regions.formats import written_for
+from pricing.text import one_line
 from security import safe_http
 from security.encryption import UnreadableError, unseal
 

@@ -6,7 +6,7 @@ import re
 from decimal import ROUND_HALF_UP, Decimal
 
 from alerts.deliver.digest.content import Week
-from alerts.wording import one_line
+from pricing.text import one_line
 
 LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 SIZE_NOTE = re.compile(r" \([^()]{1,30} c?l\)$")  # summaries store a name together with its size

@@ -14,11 +14,10 @@ from alerts.deliver.email.compose import message_id
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
 from alerts.deliver.same_offers import group_by_offer
 from alerts.models import Alert, Notification
-from alerts.wording import one_line
 from jobs.email.assembly import assemble_email
 from pricing.money.amounts import format_price
 from pricing.regions.formats import written_for
-from pricing.text import words
+from pricing.text import one_line, words
 
 WINES_SHOWN = 10
 

@@ -17,6 +17,7 @@ from alerts.wishes import Wish
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, format_volume
 from pricing.names.display_names import with_producer
+from pricing.text import one_line
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.importing.plan import Plan
 from winecellar.cellars.matching.candidates import read_label
@@ -66,4 +67,4 @@ def _request_for_name(row: BottleDetails) -> AlertRequest:
     if row.paid or row.size_ml != BOTTLE_ML:  # a half bottle does not meet the price for a whole one
         words.append(format_volume(row.size_ml))
         wish = replace(wish, size_ml=row.size_ml)
-    return AlertRequest(search=SavedSearch.for_wish(labels.one_line(" ".join(words)), wish))
+    return AlertRequest(search=SavedSearch.for_wish(one_line(" ".join(words)), wish))
