@@ -37,9 +37,7 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
     if sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells) > limits.total:
         raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=limits.total))
     for layout, (_, cells, questions) in zip(_choose_sheets([sheet.layout for sheet in sheets]), sheets, strict=True):
-        columns = [
-            (each.title, each.kind) for each in layout.columns if each.name or each.kind or not layout.has_header
-        ]
+        columns = _list_columns(layout)
         summary = CellarSheetSummary(layout.name, layout.use, columns, lacks_quantity=layout.lacks_quantity)
         parsed.sheets.append(summary)
         if cells and layout.use is not Use.UNUSED:
@@ -62,6 +60,13 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
     if parsed.bottles > limits.mean * parsed.rows:
         raise UnreadableCellarFileError(labels.IMPLAUSIBLE_QUANTITIES.format(bottles=parsed.bottles, rows=parsed.rows))
     return parsed
+
+
+def _list_columns(layout: CellarLayout) -> list[tuple[str, str]]:
+    """Returns the title and the kind of each column, for the preview. A program's names are whole without a variant."""
+    shown_as = {"variant": "colour"} if layout.program.marks else {}
+    named = [each for each in layout.columns if each.name or each.kind or not layout.has_header]
+    return [(each.title, shown_as.get(each.kind, each.kind)) for each in named]
 
 
 def _keep(layout: CellarLayout, whole: WholeSheet | None) -> _OpenedSheet:
