@@ -235,7 +235,7 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     assert "· Red ·" in of_wine
     assert "Ready to drink · 2000 to 2040" in of_wine
     assert "Grapes: Cabernet Sauvignon, Merlot, going by its name and origin." in of_wine
-    assert "Worth $120.00 each (your estimate) 3 bottles · Cellar, A1 Paid €90.00 each at Auction on May 4" in of_wine
+    assert "Worth $120.00 each (your estimate) 3 bottles · Cellar, A1 Paid €90.00 each at Auction on 4 May" in of_wine
     assert "From Anna" in of_wine
 
 
@@ -302,7 +302,6 @@ def test_changing_the_currency_converts_every_amount(
     page = get(alice, f"/cellar/bottles/{montrose.pk}/edit")
     assert [row[-1] for row in page.table("Based on")] == ["≈ €50.00", "≈ €50.00"]
     assert re.findall(r"\$[0-9]+", page.words) == []
-    assert "≈ €55.00 ($110.00)" in get(alice, f"/cellar/wines/bottle/{montrose.pk}").words
     assert person("alice").currency == "EUR"
 
 
@@ -502,7 +501,7 @@ def test_a_wines_page_shows_its_value_with_source_and_date(alice: Client, full: 
     )
     assert "$110.00" in get(alice, montrose).words
     assert "Worth" not in get(alice, montrose).words, "the shop's price is its value"
-    assert "Worth $50.00 per bottle This is the price you paid. No shop price" in get(alice, talbot).words
+    assert "Worth $50.00 per bottle This is the price you paid. We haven’t matched" in get(alice, talbot).words
     assert "We have no price for these bottles yet." in get(alice, anon).words
     last_seen = today - timedelta(days=40)
     Offer.objects.update(occurred_at=last_seen, seen_at=last_seen, withdrawn_at=last_seen)

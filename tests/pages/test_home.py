@@ -256,14 +256,14 @@ def test_bottles_that_are_ready_are_suggested(as_alice: Client) -> None:
 
 
 @pytest.mark.django_db
-def test_the_cellar_shows_its_value_what_it_rests_on_and_the_weeks_price_changes(as_alice: Client) -> None:
+def test_the_cellar_shows_its_value_and_the_weeks_price_changes(as_alice: Client) -> None:
     bottle(None, inside=cellar_of("alice", currency="EUR"), own_value="420", own_currency="EUR")
     for days, change in ((1, "5.00"), (2, "2.50"), (9, "80.00")):
         Valuation.objects.create(
             cellar=cellar_of("alice"), day=timezone.now().date() - timedelta(days=days), currency="EUR",
             usd_rate="0.9", value="100.00", price_change=change, bottles=3, without_value=1,
         )  # fmt: skip
-    assert "My cellar €420.00 +€7.50 from price changes this week 1 bottle at your own estimate" in words(as_alice)
+    assert "My cellar €420.00 +€7.50 from price changes this week Open my cellar" in words(as_alice)
 
 
 @pytest.mark.slow
@@ -291,5 +291,5 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     # those for any vintage, the drops, offers, usual prices and names; the cellar, bottles without facts, those to
     # drink, rates and the total, its change; merchants' credentials; their producers: the
     # cellar, its wines, the alerts, and their news.
-    with django_assert_num_queries(5 + 5 + 4 + 6 + 8 + 1 + 4):
+    with django_assert_num_queries(5 + 5 + 4 + 6 + 6 + 1 + 4):
         as_alice.get("/")

@@ -129,7 +129,7 @@ def test_another_vintage_of_my_wine_counts_although_it_names_no_producer(as_alic
     new(2, "Talbot")
     update()
     bottle(name="Sassicaia", producer="Tenuta San Guido", family_id=family_id)
-    assert listed(as_alice, "/wines?only=new") == [1, 2]
+    assert re.findall(r"<h2><a [^>]*>\s*(\w+)", as_alice.get("/wines?only=new").text) == ["Tenuta", "Talbot"]
 
 
 @pytest.mark.slow

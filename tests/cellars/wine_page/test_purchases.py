@@ -2,11 +2,11 @@
 
 from winecellar.cellars.models import Bottle
 from winecellar.cellars.value_sources import Source
-from winecellar.cellars.wine_page.purchases import Purchase, ShownValue, leave_out_repeats
+from winecellar.cellars.wine_page.purchases import PurchaseLine, ShownValue, leave_out_repeats
 
 
 def line(vintage, window, amount, *, heading=None, source=Source.IMPORTED):
-    return Purchase(Bottle(vintage=vintage), heading, window, ShownValue(amount, source, "", ""))
+    return PurchaseLine(Bottle(vintage=vintage), heading, window, ShownValue(amount, source, "", ""))
 
 
 def test_a_line_has_only_what_differs():

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
+from typing import Any
 
 from django.db.models import F, Q, QuerySet
 from django.db.models.functions import Coalesce
@@ -31,7 +32,7 @@ def group_by_wine(bottles: QuerySet[Bottle]) -> list[list[Bottle]]:
     """Returns the rows of each wine that has several, with only their names, quantities, windows and values."""
     fields = [field for fact in OF_VINTAGE for field in fact.fields]
     rows = bottles.only("cellar", "wine", "quantity", "on_order", *NAMING, *fields)
-    by_name = defaultdict(list)
+    by_name: defaultdict[tuple[str, str, str, Any], list[Bottle]] = defaultdict(list)
     for row in rows.annotate(family=Coalesce(F("wine__family_id"), F("family_id"))).order_by("pk"):
         by_name[row.name, row.producer, row.colour, row.family or row.wine_id].append(row)
     rows_of = {}

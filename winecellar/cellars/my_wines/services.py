@@ -24,7 +24,7 @@ from winecellar.cellars.my_wines import shared_facts
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine, family_key
 from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.my_wines.purchases import is_same_bottling, take_over_matches
-from winecellar.cellars.my_wines.shared_facts import DESCRIPTION, EDITED, ESTIMATE, NAME, OF_VINTAGE, WINDOW, Fact
+from winecellar.cellars.my_wines.shared_facts import DESCRIPTION, EDITED, ESTIMATE, NAME, OF_VINTAGE, WINDOW, SharedFact
 from winecellar.cellars.my_wines.wine_alerts import rename_wishes
 from winecellar.cellars.note_fields import WINE_FIELDS
 
@@ -134,11 +134,13 @@ def _lock_wine(cellar: Cellar, bottle_id: int) -> Iterator[LockedWine]:
         yield LockedWine(wine, locked.pop(bottle_id), list(locked.values()))
 
 
-def _correct_rows(cellar: Cellar, source: Bottle, facts: Iterable[Fact], others: list[Bottle], now: datetime) -> None:
+def _correct_rows(
+    cellar: Cellar, source: Bottle, facts: Iterable[SharedFact], others: list[Bottle], now: datetime
+) -> None:
     rows.correct_bottles(cellar=cellar, corrections=shared_facts.list_corrections(source, facts, others), now=now)
 
 
-def _correct_notes(cellar: Cellar, source: Bottle, facts: Iterable[Fact], wine: MyWine) -> None:
+def _correct_notes(cellar: Cellar, source: Bottle, facts: Iterable[SharedFact], wine: MyWine) -> None:
     """Corrects the notes without a bottle, which name their wine themselves."""
     values = {field: getattr(source, field) for fact in facts for field in fact.fields if field in WINE_FIELDS}
     if "name" in values:

@@ -14,7 +14,7 @@ from winecellar.cellars.models import Bottle
 Values = dict[str, Any]  # by the name of the field
 
 
-class Fact(NamedTuple):
+class SharedFact(NamedTuple):
     """Some fields of a row. Rows share them if `scope` returns the same for both, unless that is None."""
 
     fields: tuple[str, ...]
@@ -52,11 +52,11 @@ def _bottling(row: Bottle) -> Hashable:
     return (row.vintage_label, row.size_ml) if row.vintage_label and is_held(row) else None
 
 
-NAME = Fact(("name", "producer"), _whole_wine)
-DESCRIPTION = [Fact((field,), _whole_wine) for field in ("colour", "country", "region", "grapes")]
-WINDOW = Fact(("drink_from", "drink_until"), _vintage)
-ESTIMATE = Fact(("own_value", "own_currency"), _bottling)
-MARKET_VALUE = Fact(("imported_value", "imported_currency", "imported_value_on"), _bottling)
+NAME = SharedFact(("name", "producer"), _whole_wine)
+DESCRIPTION = [SharedFact((field,), _whole_wine) for field in ("colour", "country", "region", "grapes")]
+WINDOW = SharedFact(("drink_from", "drink_until"), _vintage)
+ESTIMATE = SharedFact(("own_value", "own_currency"), _bottling)
+MARKET_VALUE = SharedFact(("imported_value", "imported_currency", "imported_value_on"), _bottling)
 EDITED = [NAME, *DESCRIPTION, WINDOW, ESTIMATE]
 OF_VINTAGE = [WINDOW, ESTIMATE, MARKET_VALUE]
 
@@ -65,7 +65,7 @@ def is_held(row: Bottle) -> bool:
     return bool(row.quantity or row.on_order)
 
 
-def list_corrections(source: Bottle, facts: Iterable[Fact], others: Sequence[Bottle]) -> dict[int, Values]:
+def list_corrections(source: Bottle, facts: Iterable[SharedFact], others: Sequence[Bottle]) -> dict[int, Values]:
     """Returns what the other rows of a wine have to change to agree with `source` in these facts, by their IDs."""
     corrections: defaultdict[int, Values] = defaultdict(dict)
     for fact in facts:
@@ -81,7 +81,7 @@ def read_name(row: Bottle) -> Values:
     return {"name": row.name.removesuffix(f" {row.vintage}"), "producer": row.producer}
 
 
-def fill_gaps(fact: Fact, rows: Iterable[Bottle]) -> Iterator[Copy]:
+def fill_gaps(fact: SharedFact, rows: Iterable[Bottle]) -> Iterator[Copy]:
     """Yields the fact for the held rows of a wine that lack it, from the latest row that has it."""
     for sharing in _group(fact, rows):
         stating = [row for row in sharing if fact.is_stated_by(row)]
@@ -93,7 +93,7 @@ def fill_gaps(fact: Fact, rows: Iterable[Bottle]) -> Iterator[Copy]:
                 yield Copy(row, fact.read(latest))
 
 
-def follow_changes(fact: Fact, rows: Iterable[Bottle], former: Mapping[int, Values]) -> Iterator[Copy]:
+def follow_changes(fact: SharedFact, rows: Iterable[Bottle], former: Mapping[int, Values]) -> Iterator[Copy]:
     """Yields the new values of changed rows for the rows of their wine that still have their `former` ones."""
     for sharing in _group(fact, rows):
         changed = [row for row in sharing if row.pk in former]
@@ -103,7 +103,7 @@ def follow_changes(fact: Fact, rows: Iterable[Bottle], former: Mapping[int, Valu
                 yield Copy(row, fact.read(source))
 
 
-def _group(fact: Fact, rows: Iterable[Bottle]) -> list[list[Bottle]]:
+def _group(fact: SharedFact, rows: Iterable[Bottle]) -> list[list[Bottle]]:
     groups = defaultdict(list)
     for row in rows:
         groups[fact.scope(row)].append(row)

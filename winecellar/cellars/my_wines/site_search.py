@@ -76,7 +76,9 @@ def _list_best(found: FoundRows, *, limit: int) -> list[Row]:
 
 def _link(record: WineRecord, typed: TypedName) -> str:
     """Opens the household's bottle, or the year and size that were typed. A year that nobody has may be a name."""
-    years = {each.vintage_label for each in (*record.all_bottles, *record.notes, *record.wine.listed)}
+    years = {bottle.vintage_label for bottle in record.all_bottles}
+    years |= {note.vintage_label for note in record.notes}
+    years |= {listed.vintage_label for listed in record.wine.listed}
     vintage = typed.vintage if typed.vintage in years else None
     return record.link(vintage=vintage, size=typed.size_ml if typed.size_ml != BOTTLE_ML else None)
 

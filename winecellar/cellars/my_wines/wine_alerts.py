@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from datetime import datetime
 
@@ -34,9 +34,8 @@ def rename_wishes(cellar: Cellar, names: Iterable[Named], *, to: Named, now: dat
     colours = {make_name_tag(named.name, named.producer): named.colour for named in names}
     in_household = Q(user=cellar.owner_id) | Q(user__in=cellar.memberships.values("user"))
     for alert in Alert.live.filter(in_household, wish__isnull=False).order_by("pk"):
-        wish = Wish(**alert.wish)
-        colour = colours.get(make_name_tag(wish.name, wish.producer))
-        if colour is not None and len({colour, read_category(wish.category).colour} & COLOURS) < 2:
+        wish = alert.saved_search.wish
+        if wish and _is_for_any(wish, colours):
             with suppress(Alert.DoesNotExist):
                 _rename(alert, to, now)
 
@@ -50,6 +49,12 @@ def leaves_alert_behind(user_id: int, *, former: Wine, chosen: Wine | None) -> b
     if chosen and chosen.pk in former_ids:
         return False
     return Alert.live.filter(user=user_id, wine__in=former_ids).exists()
+
+
+def _is_for_any(wish: Wish, colours: Mapping[str, str]) -> bool:
+    """Returns whether a wish has one of these names, which are given by their tags, and no other colour."""
+    colour = colours.get(make_name_tag(wish.name, wish.producer))
+    return colour is not None and len({colour, read_category(wish.category).colour} & COLOURS) < 2
 
 
 def _rename(alert: Alert, to: Named, now: datetime) -> None:

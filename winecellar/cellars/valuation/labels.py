@@ -23,7 +23,7 @@ SOURCE_SENTENCES = {
     Source.OWN: "This is your own estimate.",
     Source.OFFER: "This is the lowest shop price today.",
     Source.LAST_OFFER: "This is the last shop price, from {when}.",
-    Source.IMPORTED: "This is the value in the file that you imported, from {when}. No shop has a newer price.",
+    Source.IMPORTED: "This is the value in your file, from {when}.",
     Source.PAID: "This is the price you paid.",
     Source.NONE: "We have no price for this wine yet. Add your own estimate to include it in your cellar’s value.",
 }

@@ -39,7 +39,7 @@ class ShownValue(NamedTuple):
     sentence: str
 
 
-class Purchase(NamedTuple):
+class PurchaseLine(NamedTuple):
     """A line of “My bottles”. The first of each bottling has that as its `heading`."""
 
     bottle: Bottle
@@ -78,16 +78,16 @@ def describe_purchases(subject: WineSubject, cellar: Cellar | None, *, now: date
     }
 
 
-def _list_lines(subject: WineSubject, bottles: Sequence[Bottle]) -> list[Purchase]:
+def _list_lines(subject: WineSubject, bottles: Sequence[Bottle]) -> list[PurchaseLine]:
     bottling_of = {bottle: bottling for bottling in subject.bottlings for bottle in bottling.bottles}
     first_of = {bottling_of[bottle]: bottle for bottle in reversed(bottles)}
     headings = {bottle: bottling for bottling, bottle in first_of.items()}
-    return [Purchase(bottle, headings.get(bottle)) for bottle in bottles]
+    return [PurchaseLine(bottle, headings.get(bottle)) for bottle in bottles]
 
 
-def leave_out_repeats(purchases: Sequence[Purchase]) -> list[Purchase]:
+def leave_out_repeats(purchases: Sequence[PurchaseLine]) -> list[PurchaseLine]:
     """Keeps the first window of each vintage, the first value of each bottling, and those that differ from them."""
-    first_windows: dict[str, Purchase] = {}
+    first_windows: dict[str, PurchaseLine] = {}
     shown = []
     amount = None
     for purchase in purchases:
@@ -103,7 +103,7 @@ def leave_out_repeats(purchases: Sequence[Purchase]) -> list[Purchase]:
     return shown
 
 
-def _leave_out_summary(purchases: list[Purchase], subject: WineSubject) -> list[Purchase]:
+def _leave_out_summary(purchases: list[PurchaseLine], subject: WineSubject) -> list[PurchaseLine]:
     """The top of the page has the open bottling's window, and its shop price or else its value."""
     if not purchases or purchases[0].heading is not subject.opened:
         return purchases
