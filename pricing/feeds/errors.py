@@ -2,8 +2,7 @@
 
 Every error has the body `{"error": {"code", "message", "field", "request_id"}}`: `code` is for programs and never
 changes its meaning, `message` is for people, `field` names item and field, such as `observations[3].price`, or is null.
-docs/merchants/api.md and the API reference use the texts of ERROR_CODES; a test compares it with every FeedError in the
-source.
+The API reference uses the texts of ERROR_CODES; a test compares it with every FeedError in the source.
 """
 
 from __future__ import annotations

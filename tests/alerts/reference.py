@@ -1,4 +1,4 @@
-"""Models what alerts report, from the rules in docs/using/alerts.md. Shares no code with the product.
+"""Models what alerts report, from the rules in docs/using/alert-rules.md. Shares no code with the product.
 
 1. We email you when a wine comes down to your price, arrives, or is back after 30 days.
 2. Within your price, or if you named none, we also email you when its best price falls 5% below its usual price.

@@ -14,7 +14,7 @@ from pricing.tables.limits import MAX_COLUMNS, MAX_HEADER_LINE, MAX_SHEETS
 from pricing.text import fold
 from tests.catalogues.reading import take
 
-GUIDE = (settings.BASE_DIR / "docs/merchants/price-lists.md").read_text()
+GUIDE = "\n".join(page.read_text() for page in sorted((settings.BASE_DIR / "docs/merchants").glob("price-list*.md")))
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.listings.services import KeptReason
 from winecellar import settings as defaults
 
-GUIDE = (settings.BASE_DIR / "docs/merchants/api.md").read_text()
+GUIDE = "\n".join(page.read_text() for page in sorted((settings.BASE_DIR / "docs/merchants").glob("api*.md")))
 SHOP_GUIDE = (settings.BASE_DIR / "docs/merchants/shop-systems.md").read_text()
 
 

@@ -31,7 +31,8 @@ pytestmark = [
     pytest.mark.skipif(not (shutil.which("curl") and shutil.which("openssl")), reason="curl or openssl is missing"),
 ]
 
-GUIDES = ["api.md", "shop-systems.md", "price-lists.md"]
+FOLDER = settings.BASE_DIR / "docs/merchants"
+GUIDES = sorted(page.name for page in FOLDER.glob("*.md"))
 OF_A_DAY = [
     (r'"evt_[0-9a-z]{26}"', '"evt_…"'),
     (r'"req_[0-9a-f]{32}"', '"req_…"'),
@@ -41,13 +42,13 @@ OF_A_DAY = [
     (r'"id": [0-9]+', '"id": 12'),
 ]
 # Stands in the line after an example whose answer the guide does not repeat. It links to the section that shows it.
-SAME_ANSWER = re.compile(r"answer is the same as for \[[^\]]+\]\(#([a-z-]+)\)")
+SAME_ANSWER = re.compile(r"answer is the same as for \[[^\]]+\]\(([a-z-]+\.md)#([a-z-]+)\)")
 # Written after each answer, so that status and body can be told apart.
 SHELL = 'set -eu -o pipefail; curl() { command curl -w "\\n%%{http_code}\\n" --max-time 20 "$@"; }\n%s'
 
 
 def read_lines(guide: str) -> list[str]:
-    return (settings.BASE_DIR / "docs/merchants" / guide).read_text().split("\n")
+    return (FOLDER / guide).read_text().split("\n")
 
 
 def blocks(guide: str) -> Iterator[tuple[int, str]]:
@@ -63,10 +64,11 @@ def blocks(guide: str) -> Iterator[tuple[int, str]]:
 
 def find_answer(guide: str, line: int, example: str) -> str:
     """Returns the block after the example at this line, or the first answer of the section to which the text refers."""
-    lines = read_lines(guide)
-    if same := SAME_ANSWER.search(lines[line + example.count("\n")]):
+    if same := SAME_ANSWER.search(read_lines(guide)[line + example.count("\n")]):
+        guide, anchor = same.groups()
+        lines = read_lines(guide)
         headings = [text.lstrip("# ").lower().replace(" ", "-") if text.startswith("#") else "" for text in lines]
-        heading = headings.index(same[1])
+        heading = headings.index(anchor)
         line = next(number for number, block in blocks(guide) if number > heading and "curl " in block)
     return next(block for number, block in blocks(guide) if number > line)
 
