@@ -41,7 +41,7 @@ services:
 
   database:
     # Another major version cannot read this volume, and another Debian release may sort its indexes differently.
-    image: postgres:15-trixie  # docs/hosting/container.md#upgrade
+    image: postgres:15-trixie  # docs/hosting/container-images.md#the-image-of-postgres
     environment:
       POSTGRES_USER: winecellar
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?}

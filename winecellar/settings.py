@@ -254,7 +254,7 @@ MAIL_SUBJECT_LONGEST = 160  # characters: more than phones show, and well below 
 # How often a user can re-enable an address that bounced. Each further bounce hurts our sender reputation.
 ADDRESS_WORKS_EVERY = timedelta(days=1)
 
-# --- Other notification channels (see docs/hosting/mail.md) ----------------------------------------------------------
+# --- Other notification channels (see docs/hosting/chat-and-push.md) -------------------------------------------------
 
 CHANNELS_PER_USER = 5  # the most webhooks, chats and push services of one user
 # The operator's own ntfy, Gotify or Home Assistant. Users' channels may reach them, but shops and pasted pages may not.
@@ -415,7 +415,7 @@ ACTION_RATES = {
 }
 SUGGESTION_RATE = "120/m/ip"  # requests for suggestions while people type a search; beyond it, the form still searches
 
-# --- Replicas (see docs/hosting/scaling.md) --------------------------------------------------------------------------
+# --- Replicas (see docs/hosting/replicas.md) -------------------------------------------------------------------------
 
 # Replicas that lag more are not used. This limits how long changes by other users or devices take to appear.
 REPLICA_MAX_LAG = timedelta(seconds=env.number("REPLICA_MAX_LAG_SECONDS", default=30))
@@ -561,7 +561,7 @@ DATABASE_CONNECTION = dict(connection_timeouts.CONNECTION_TIMEOUTS)
 # Statements of jobs.lib.database.run are prepared from their fifth use, which halves the server's work per price. Set
 # this to false behind a pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0).
 PREPARED_STATEMENTS = env.flag("PREPARED_STATEMENTS", default=True)
-# Streaming replicas that pages can read from (see docs/hosting/scaling.md). Each URL must point to a single server,
+# Streaming replicas that pages can read from (see docs/hosting/replicas.md). Each URL must point to a single server,
 # not to a pooler that switches between servers.
 REPLICAS = {
     f"replica{n}": replica
@@ -574,8 +574,8 @@ for _replica in REPLICAS.values():
 DATABASES.update(REPLICAS)
 DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"] if REPLICAS else []
 
-# The prefix of database roles such as winecellar_web (see docs/hosting/security.md). Each deployment on a server
-# needs its own.
+# The prefix of database roles such as winecellar_web (see docs/hosting/database-roles.md). Each deployment on a
+# server needs its own.
 DATABASE_ROLES = env.read("DATABASE_ROLES", parsers.parse_role_prefix, default="winecellar", example="winecellar")
 # Postgres cancels page and feed statements that take longer. gunicorn's 30 s timeout only covers a hung worker.
 WEB_STATEMENT_LIMIT = timedelta(seconds=25)
@@ -774,7 +774,7 @@ DATABASE_SESSION = _derived["DATABASE_SESSION"]
 # More than FEED_MAX_BODY_BYTES: feed views check that limit, so that they can respond in the feeds' error format.
 DATA_UPLOAD_MAX_MEMORY_SIZE: int = _derived["DATA_UPLOAD_MAX_MEMORY_SIZE"]
 # Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorised
-# users. The proxy's limits in docs/hosting/scaling.md must match.
+# users. The proxy's limits in docs/hosting/proxy.md must match.
 UPLOAD_LIMITS: dict[str, int] = _derived["UPLOAD_LIMITS"]
 DEFAULT_FROM_EMAIL: str = _derived["DEFAULT_FROM_EMAIL"]
 SERVER_EMAIL: str = _derived["SERVER_EMAIL"]

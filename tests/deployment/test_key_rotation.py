@@ -1,4 +1,4 @@
-"""Links in emails that were sent before SECRET_KEY was replaced, as docs/hosting/security.md describes it."""
+"""Links in emails that were sent before SECRET_KEY was replaced, as docs/hosting/keys.md describes it."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class Rotation:
 
     def __init__(self, settings: Any) -> None:
         self.settings = settings
-        text = (ROOT / "docs/hosting/security.md").read_text()
+        text = (ROOT / "docs/hosting/keys.md").read_text()
         self.steps = re.findall(r"^\d\. .+?(?=^\d\. |\n\n)", text.partition("Replace `SECRET_KEY`")[2], re.M | re.S)[:4]
 
     def begin(self) -> None:

@@ -64,7 +64,7 @@ class Site:
         self.browser.trust_env, self.browser.verify = False, str(self.authority.pem)
 
     def start_nginx(self, *, without=""):
-        (block,) = re.findall(r"```nginx\n(.*?)```", (settings.BASE_DIR / "docs/hosting/scaling.md").read_text(), re.S)
+        (block,) = re.findall(r"```nginx\n(.*?)```", (settings.BASE_DIR / "docs/hosting/proxy.md").read_text(), re.S)
         certificate = issue(self.folder / "server.pem", "localhost", by=self.authority).pem
         block = re.sub(r"/etc/letsencrypt/\S+\.pem", str(certificate), block)
         for old, new in {

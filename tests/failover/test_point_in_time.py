@@ -1,5 +1,5 @@
 """Tests the restore drill: a server with a base backup and an archive is lost and restored to a time T with the
-commands of docs/hosting/backup.md. Merchants send everything after T again. Nothing from before T is lost, and
+commands of docs/hosting/point-in-time.md. Merchants send everything after T again. Nothing from before T is lost, and
 nothing takes effect twice.
 """
 
@@ -26,7 +26,7 @@ from tests.processes.conftest import wait_until
 from winecellar.embedded_postgres import ROOT, _server_user
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
-PAGE = ROOT / "docs/hosting/backup.md"
+PAGE = ROOT / "docs/hosting/point-in-time.md"
 PLACE = "/srv/winecellar"
 BEFORE_T, LAST = 6, 10  # requests
 
@@ -34,8 +34,7 @@ BEFORE_T, LAST = 6, 10  # requests
 def blocks(kind: str) -> dict[str, list[str]]:
     """Returns the page's commands by heading."""
     found: dict[str, list[str]] = {}
-    chapter = PAGE.read_text().partition("\n## Restore to a point in time\n")[2].partition("\n## ")[0]
-    for section in chapter.split("\n### ")[1:]:
+    for section in PAGE.read_text().split("\n## ")[1:]:
         heading, _, text = section.partition("\n")
         found[heading] = re.findall(rf"```{kind}\n(.*?)```", text, re.DOTALL)
     return {heading: some for heading, some in found.items() if some}

@@ -1,4 +1,4 @@
-"""Tests that another log could read the message log by logical decoding, as docs/hosting/webhooks.md describes."""
+"""Tests that another log could read the message log by logical decoding, as docs/hosting/message-log.md describes."""
 
 import json
 import re
@@ -22,7 +22,7 @@ CHANGES = (
 
 def statements_of_the_page() -> list[str]:
     """Returns the SQL of the page, so that the test runs what operators are told to run."""
-    page = (Path(ROOT) / "docs/hosting/webhooks.md").read_text()
+    page = (Path(ROOT) / "docs/hosting/message-log.md").read_text()
     (block,) = re.findall(r"```sql\n-- the message log, decoded\n(.*?)```", page, re.DOTALL)
     return [statement.strip() for statement in block.split(";") if statement.strip()]
 

@@ -97,7 +97,7 @@ def test_every_limited_route_exists() -> None:
 
 def test_the_proxys_limits_in_the_docs_are_ours() -> None:
     """Each in megabytes, by the address it is for."""
-    page = (Path(settings.BASE_DIR) / "docs/hosting/scaling.md").read_text()
+    page = (Path(settings.BASE_DIR) / "docs/hosting/proxy.md").read_text()
     documented = {
         where: int(size) for where, size in re.findall(r"location (\S+) {\s+client_max_body_size (\d+)m;", page)
     }

@@ -58,7 +58,7 @@ def test_leases_are_never_made_with_a_frozen_clock() -> None:
 
 
 def test_every_alarm_has_a_paragraph_for_operators_and_every_outcome_its_meaning() -> None:
-    text = (ROOT / "docs/hosting/monitoring.md").read_text()
+    text = (ROOT / "docs/hosting/alarms.md").read_text()
     for name, alarm in all_alarms().items():
         severity = "urgent" if alarm.severity is alarms.PAGE else "warning"
         page = alarm.runbook.partition("#")[0]

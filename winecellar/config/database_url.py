@@ -33,7 +33,8 @@ def read(url: str) -> dict[str, Any]:
         raise ValueError("The name of the database is missing at the end.")
     if "pool" in options:  # Django's pool takes connections back after requests, which workers do not have
         raise ValueError(
-            "Remove the option pool. To share connections, use a pooler such as PgBouncer (docs/hosting/scaling.md)."
+            "Remove the option pool. To share connections, use a pooler such as PgBouncer"
+            " (docs/hosting/connections.md)."
         )
     if options.get("sslmode", "prefer") not in SSL_MODES:
         raise ValueError(f"sslmode must be one of {', '.join(sorted(SSL_MODES))}.")

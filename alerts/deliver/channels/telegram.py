@@ -1,7 +1,7 @@
 """Connects people's Telegram chats in one click, with a bot of the site's own.
 
 The settings page links to the bot with a key of the person. When they press “Start”, Telegram sends us that key and
-their chat. A key works once, and a new password revokes it. To set it up, see docs/hosting/mail.md.
+their chat. A key works once, and a new password revokes it. To set it up, see docs/hosting/chat-and-push.md.
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ def check_connections() -> Iterator[Finding]:
         yield warn(
             "connections",
             message,
-            "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/hosting/scaling.md).",
+            "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/hosting/connections.md).",
         )
     else:
         yield ok("connections", f"{taken} of {limit} in use")
@@ -56,7 +56,7 @@ def check_connection_budget() -> Iterator[Finding]:
                 f"These settings need up to {needed} connections ({parts}), but {limit.name} leaves the site"
                 f" {limit.connections}. Under load, pages and alerts can be slow or fail.",
                 f"Raise that limit by {needed - limit.connections}, reduce WEB_CONCURRENCY or WEB_THREADS, or use a"
-                " pooler (docs/hosting/scaling.md).",
+                " pooler (docs/hosting/connections.md).",
             )
 
 

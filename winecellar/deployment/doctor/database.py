@@ -100,7 +100,7 @@ def check_durability() -> Iterator[Finding]:
         yield fail(
             "durability",
             message,
-            "Start the standby again, or remove its name from the setting (docs/hosting/scaling.md).",
+            "Start the standby again, or remove its name from the setting (docs/hosting/failover.md).",
         )
     else:
         yield ok("durability", "commits wait for the disk and for a standby")

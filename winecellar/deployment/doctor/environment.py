@@ -21,7 +21,7 @@ ABOUT_HTTPS = {"security.W008", "security.W012", "security.W016"}  # site-url re
 REMEDIES = {
     "security.W008": "Remove SECURE_SSL_REDIRECT=false, unless your proxy redirects from http:// to https://.",
     "security.W009": "Set SECRET_KEY to 50 random characters, and the old one in SECRET_KEY_FALLBACKS"
-    " (docs/hosting/security.md).",
+    " (docs/hosting/keys.md).",
 }
 
 

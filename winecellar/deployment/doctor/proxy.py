@@ -17,9 +17,7 @@ from winecellar.web.health import PROXY_REPORT_HEADER, sign_proxy_request
 
 LONGEST_REPORT = 10_000  # bytes
 RESERVED = (".example", ".example.com", ".example.org", ".invalid", ".test")  # nobody can be reached there (RFC 2606)
-HOST_REMEDY = (
-    "Let the proxy pass on the Host header. For nginx: proxy_set_header Host $host; (docs/hosting/scaling.md)."
-)
+HOST_REMEDY = "Let the proxy pass on the Host header. For nginx: proxy_set_header Host $host; (docs/hosting/proxy.md)."
 
 
 def check_proxy() -> Iterator[Finding]:
@@ -103,7 +101,7 @@ def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
         remedy = "Set BEHIND_TLS_PROXY=true and restart the web server."
         if report["forwarded_proto"] is None:
             remedy = (
-                "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/hosting/scaling.md)."
+                "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/hosting/proxy.md)."
             )
         yield fail("proxy", message, remedy)
     proxies, trusted = report["forwarded_for"], report["trusted_proxies"]

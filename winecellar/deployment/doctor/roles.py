@@ -16,7 +16,7 @@ from winecellar.deployment.wording import shorten
 
 MAKE_ROLES = (
     "Run manage.py make_roles as a superuser, and use the right role in the DATABASE_URL of each process"
-    " (docs/hosting/security.md)."
+    " (docs/hosting/database-roles.md)."
 )
 COLUMN_RIGHTS = re.compile(r"\w+ \([^)]*\)")
 RIGHTS = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
@@ -52,7 +52,7 @@ def _check_rights(user: str) -> Iterator[Finding]:
         yield note(
             "role",
             message,
-            "Use another role in the DATABASE_URL of web servers and workers (docs/hosting/security.md).",
+            "Use another role in the DATABASE_URL of web servers and workers (docs/hosting/database-roles.md).",
         )
         return
     if lacking := [table for table in needed if not needed[table] <= has[table]]:
@@ -77,7 +77,7 @@ def check_grants() -> Iterator[Finding]:
     prefix = settings.DATABASE_ROLES
     owner = fetch_tuples("SELECT pg_get_userbyid(relowner) FROM pg_class WHERE oid = to_regclass('jobs_audit')")
     if owner != [(role_name(prefix, Role.OWNER),)]:
-        yield ok("roles", "no separate roles per process (optional, docs/hosting/security.md)")
+        yield ok("roles", "no separate roles per process (optional, docs/hosting/database-roles.md)")
         return
     differences = list(_differences(prefix))
     for table, role, excess, missing in differences:

@@ -21,7 +21,7 @@ class Command(BaseCommand):
 
     def handle(self, *args: Any, photo: Path, verbosity: int, **options: Any) -> None:
         if not reader.IS_INSTALLED:
-            raise CommandError("Reading labels needs the extra `labels`. See “Extras” in docs/hosting/install.md.")
+            raise CommandError("Reading labels needs the extra `labels`. See docs/hosting/label-photos.md.")
         try:
             reading = reader.read_photo(photo.read_bytes())
         except OSError as error:

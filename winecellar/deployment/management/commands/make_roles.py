@@ -11,7 +11,7 @@ from winecellar.deployment.grants import find_other_site_of, make_roles
 
 
 class Command(BaseCommand):
-    help = "Create the database roles and set their rights (docs/hosting/security.md). Running it again is safe."
+    help = "Create the database roles and set their rights (docs/hosting/database-roles.md). Running it again is safe."
 
     def handle(self, **_: Any) -> None:
         prefix = settings.DATABASE_ROLES
