@@ -24,7 +24,7 @@ def dumps(value: Any) -> str:
     """Returns JSON in which Decimals are numbers with all their digits, and times are texts in ISO 8601.
 
     Decimal("189.00") is 189.00, and a NamedTuple is an object. So rows can be passed to SQL as they are.
-    Raises TypeError for other objects than those of docs/queue/events.md, and ValueError for NaN and infinity.
+    Raises TypeError for other objects than those of docs/queue/messages.md, and ValueError for NaN and infinity.
     """
     try:
         return _WRITERS.get(type(value), _write_other)(value)

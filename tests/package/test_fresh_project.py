@@ -1,4 +1,4 @@
-"""The code and the commands of the queue's tutorial and README work in a fresh project that has only its wheel."""
+"""The code and the commands of the queue's guides and README work in a fresh project that has only its wheel."""
 
 import json
 import re
@@ -15,7 +15,8 @@ pytestmark = pytest.mark.slow
 
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
 FILE = re.compile(r"# (?P<appends>at the end of )?(?P<name>[\w/.]+)(?P<is_for_older>, before Django 6\.1)?\n")
-GUIDE = (ROOT / "docs/queue/tutorial.md").read_text()
+TUTORIAL, TASKS, EVENTS = ((ROOT / f"docs/queue/{name}.md").read_text() for name in ("tutorial", "tasks", "events"))
+GUIDE = TUTORIAL + TASKS + EVENTS  # they build one shop, in this order
 README = (ROOT / "jobs/README.md").read_text()
 # `new_project` stands in for the first three. The server and the worker would not end.
 NOT_RUN = (
@@ -112,10 +113,13 @@ def follow_the_guide(project: Project) -> dict[str, str]:
     return output
 
 
-def test_the_first_part_of_the_guide_needs_no_words_of_events() -> None:
-    first_part, _ = GUIDE.split("\n## Events and subscriptions\n")
+def test_the_guides_to_tasks_need_no_words_of_events() -> None:
+    tutorial, _ = TUTORIAL.split("\n## Next steps\n")
+    tasks, _ = TASKS.split("\n## Next steps\n")
+    _, from_existing_project = (ROOT / "docs/queue/installation.md").read_text().split("\n## In an existing project\n")
+    existing_project = from_existing_project.partition("\n## ")[0]
     words = r"(?i)\b(?:event|message|subscri|publish|route|handler|dead.letter|redriv|consumer|deliver)\w*"
-    assert re.findall(words, first_part) == []
+    assert re.findall(words, tutorial + tasks + existing_project) == []
 
 
 def test_the_code_of_the_readme_and_of_the_guide_runs(project: Project) -> None:
@@ -129,7 +133,8 @@ def test_the_code_of_the_readme_and_of_the_guide_runs(project: Project) -> None:
 
     settings.write_text(new_settings)
     output = follow_in_one_process(project, GUIDE)
-    for printed in ("\ncancelled\n", "Subject: Welcome\n", "Ran 2 tests", "Subject: Receipt for $40\n"):
+    emails = ("Subject: Welcome\n", "Subject: Your statement\n", "Subject: Receipt for $40\n")
+    for printed in ("\ncancelled\n", "Ran 2 tests", *emails):
         assert printed in output
     assert {file.name for file in project.folder.glob("*.txt")} == {"customers.txt", "nightly.txt"}
 

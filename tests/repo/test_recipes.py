@@ -11,10 +11,10 @@ import pytest
 
 from tests.repo.files import ROOT
 
-PAGE = (ROOT / "docs/internals/recipes.md").read_text()
+RECIPES = "\n".join(page.read_text() for page in sorted((ROOT / "docs/internals").glob("recipes*.md")))
 PACKAGES = {"alerts", "jobs", "pricing", "security", "tests", "winecellar"}
 FILE_COMMENT = re.compile(r"# (?P<path>[\w/]+\.py)(?P<new> \(new\))?\n")
-# The page asks for this import in prose.
+# The example asks for this import in prose.
 ADDED_BY_THE_READER = {("winecellar.cellars.models", "Appraisal")}
 
 
@@ -40,7 +40,7 @@ def read_block(source: str) -> Block:
     return Block(comment["path"], bool(comment["new"]), source) if comment else Block("", False, source)
 
 
-BLOCKS = [read_block(source) for source in re.findall(r"^```python\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)]
+BLOCKS = [read_block(source) for source in re.findall(r"^```python\n(.*?)^```", RECIPES, re.MULTILINE | re.DOTALL)]
 NEW_MODULES = {block.module for block in BLOCKS if block.is_new}
 
 
@@ -84,8 +84,8 @@ def test_a_block_parses_and_its_imports_exist(block: Block) -> None:
 
 
 def test_the_sessions_print_what_they_show() -> None:
-    sessions = re.findall(r"^```pycon\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
-    example = doctest.DocTestParser().get_doctest("\n".join(sessions), {}, "recipes.md", None, 0)
+    sessions = re.findall(r"^```pycon\n(.*?)^```", RECIPES, re.MULTILINE | re.DOTALL)
+    example = doctest.DocTestParser().get_doctest("\n".join(sessions), {}, "recipes", None, 0)
     results = doctest.DocTestRunner(SpaceChecker()).run(example)
     assert results.attempted
     assert not results.failed

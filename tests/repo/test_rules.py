@@ -67,9 +67,9 @@ def test_every_alarm_has_a_paragraph_for_operators_and_every_outcome_its_meaning
     runbook = runbook_text("dead-letters-waiting")
     for act in ACTIONS:
         assert f"dead_letters {act}" in runbook, act
-    scheduled_jobs = (ROOT / "docs/queue/scheduled-jobs.md").read_text()
+    job_runs = (ROOT / "docs/queue/job-runs.md").read_text()
     for outcome in SlotOutcome:
-        assert f"| {outcome.value} |" in scheduled_jobs, outcome
+        assert f"| {outcome.value} |" in job_runs, outcome
 
 
 def test_every_module_says_what_it_is_for() -> None:

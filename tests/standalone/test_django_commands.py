@@ -28,7 +28,7 @@ else:
 def greet(name):
     print("Hello,", name)
 """
-[DEPENDENCY] = re.findall(r'\("jobs", "\w+"\)', (ROOT / "docs/queue/tasks.md").read_text())
+[DEPENDENCY] = re.findall(r'\("jobs", "\w+"\)', (ROOT / "docs/queue/enqueuing.md").read_text())
 BACKFILL = f"""
 from django.db import migrations
 from orders.tasks import greet

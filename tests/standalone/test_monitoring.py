@@ -137,7 +137,7 @@ def test_a_read_only_file_system_suffices_and_the_forks_of_a_task_have_their_own
 
 
 def test_the_manuals_settings_give_one_email_for_thirty_equal_failures(project: Project) -> None:
-    manual = (ROOT / "docs/queue/workers.md").read_text()
+    manual = (ROOT / "docs/queue/monitoring.md").read_text()
     (recipe,) = re.findall(r"^LOGGING = .*?^}", manual, re.MULTILINE | re.DOTALL)
     admins = [("Ops", "ops@example.com")] if django.VERSION < (6, 0) else ["ops@example.com"]
     project.write("shop/emails.py", f"from shop.settings import *\nADMINS = {admins}\n{recipe}\n")

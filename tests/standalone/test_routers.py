@@ -90,7 +90,7 @@ with transaction.atomic():
 
 def example_of_the_manual():
     (code,) = re.findall(
-        r"```python\n# orders/invoices.py\n(.*?)```", (ROOT / "docs/queue/events.md").read_text(), re.S
+        r"```python\n# orders/invoices.py\n(.*?)```", (ROOT / "docs/queue/handlers.md").read_text(), re.S
     )
     return code.replace("django.tasks", "django_tasks") if django.VERSION < (6, 0) else code
 

@@ -1,6 +1,7 @@
 """Declares each field of a bottle. Import, comparison, undo, form and export follow from it. Pure.
 
-checks.py compares this declaration with the model. docs/internals/recipes.md shows how to add a field.
+checks.py compares this declaration with the model. docs/internals/recipes-wines-and-cellars.md shows how to add a
+field.
 """
 
 from collections.abc import Iterator
