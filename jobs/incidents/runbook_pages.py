@@ -40,7 +40,7 @@ class RunbookPage:
 
 def list_titles() -> dict[str, str]:
     """Returns the title of each runbook by its name."""
-    names = sorted({path.stem for folder in _folders() for path in folder.glob("*.md")})
+    names = sorted({path.stem for folder in _folders() for path in folder.glob("*.md")} - {"README"})
     return {name: _title(read(name).partition("\n")[0].lstrip("# ")) for name in names if not moved_to(name)}
 
 

@@ -314,6 +314,7 @@ def test_a_runbook_is_a_page_with_sections_commands_and_links(dora: Client, sett
     assert dora.get("/admin/jobs/subscription/runbooks/settings/").status_code == 404
     index = dora.get("/admin/jobs/subscription/runbooks/").content.decode()
     assert '<a href="/admin/jobs/subscription/runbooks/queue-behind/">The queue is behind</a>' in index
+    assert "README" not in index
 
 
 @pytest.mark.parametrize("name", list(runbook_pages.list_titles()))

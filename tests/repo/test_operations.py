@@ -39,6 +39,11 @@ def test_an_alarm_links_a_section_that_its_runbook_has(alarm: str) -> None:
     assert not section or f'<h2 id="{section}">' in runbook_pages.render(name).html
 
 
+def test_the_manual_lists_every_runbook() -> None:
+    listed = re.findall(r"([\w-]+)\.md\) \|", (ROOT / "docs/runbooks/README.md").read_text())
+    assert set(listed) == set(runbook_pages.list_titles())
+
+
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
 def test_every_command_and_page_in_a_runbook_exists(page: Path) -> None:
     text = page.read_text()
