@@ -96,6 +96,7 @@ def test_the_documents_name_only_files_that_exist() -> None:
     for document in [
         ROOT / "README.md",
         ROOT / "ARCHITECTURE.md",
+        ROOT / "CHANGELOG.md",
         ROOT / "CONTRIBUTING.md",
         *(ROOT / "docs").rglob("*.md"),
     ]:

@@ -35,7 +35,8 @@ def check_version() -> Iterator[Finding]:
     major = int(get_setting("server_version_num")) // 10_000
     if major < OLDEST_MAJOR:
         message = f"Postgres {major} is not supported."
-        yield fail("database-version", message, f"Upgrade to {OLDEST_MAJOR} or later (docs/hosting/upgrade.md).")
+        remedy = f"Upgrade to {OLDEST_MAJOR} or later (docs/hosting/upgrade-postgres.md)."
+        yield fail("database-version", message, remedy)
     else:
         yield ok("database-version", f"Postgres {major}")
 
