@@ -28,7 +28,7 @@ def phone(visit, site, crowded):
     [
         ("listed", "$12,345.00", "109 bottles"),
         ("sold out", "Out of stock", "109 bottles"),
-        ("unlisted year", "No shop price", "109 bottles"),
+        ("unlisted year", "No shop lists this vintage in this size.", "109 bottles"),
         ("unlisted", "No shop price", "None"),
     ],
 )
