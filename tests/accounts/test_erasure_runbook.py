@@ -35,7 +35,8 @@ def test_the_commands_erase_the_accounts_that_the_log_names(unit: str, tmp_path:
         "404",
     ]
     (tmp_path / "journal").write_text("\n".join(lines))
-    (commands,) = re.findall(r"```sh\n(.*?)```", RUNBOOK.read_text(), re.DOTALL)
+    commands, in_containers = re.findall(r"```sh\n(.*?)```", RUNBOOK.read_text(), re.DOTALL)
+    assert in_containers.splitlines()[1] == commands.splitlines()[1], "both read the log alike"
     manage = shlex.join([sys.executable, str(settings.BASE_DIR / "manage.py")])
     environment = {**os.environ, "DATABASE_URL": database_url(), "UNIT": unit, "T": "2100-01-01 00:00:00"}
     script = JOURNALCTL + commands.replace("manage.py", manage)

@@ -129,7 +129,7 @@ NO_PAGES = {
     "by POST only, and back to a page above": {
         *("alert-pause", "alert-resume", "alert-snooze", "alert-delete", "alert-restore", "alerts-bulk", "alerts-undo"),
         *("bottle-consume", "bottle-move", "bottle-remove", "bottle-wine", "bottle-undo-consumption"),
-        "bottle-estimate",
+        *("bottle-estimate", "alert-accept"),
         *("bottle-receive", "bottle-guess", "bottle-picture-delete", "photo-add", "photo-keep"),
         *("note-delete", "my-wine-alert", "photo-add-own"),
         *("address-works", "notifications-read", "email-preferences", "feed-open", "feed-on", "feed-close"),

@@ -90,7 +90,7 @@ def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(
         ("EMAIL_HOST, EMAIL_TIMEOUT = 'own.example', 7", "SmtpBackend own.example 587 me secret True 7"),
         (
             "EMAIL_BACKEND = 'django.core.mail.backends.smtp.EmailBackend'",
-            "EmailBackend mail.example 587 me secret True 10.0",
+            "GreetingBackend mail.example 587 me secret True 10.0",
         ),
     ],
 )

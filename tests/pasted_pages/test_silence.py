@@ -58,7 +58,7 @@ def test_a_pasted_bottle_and_the_same_wine_at_other_shops_are_one_alert(site):
     market.sell("US", 150)
     FollowedBottle.objects.update(known_wine_id=cast.wine().pk)
     alert = cast.alert("120", currency=Alert.objects.get().currency)
-    assert "1 wine at 2 shops" in page("/alerts", user=alert.user)
+    assert "1 wine at 2 shops" in page(f"/alerts/{alert.pk}", user=alert.user)
     PriceSource.objects.update(succeeded_at=timezone.now() - WEEK, failures=20)
     run_job("silent-alerts")
     assert next_day() == []
