@@ -31,13 +31,12 @@ def is_new_low(
     if is_back_unchanged or offer.origin is PriceOrigin.CORRECTION:
         return False
     since = ALWAYS if days is None else offer.occurred_at - timedelta(days=days)
-    own_past = pasts[offer.wine_id]
-    own = own_past.prices_after(since)
-    if own and own[-1].price == offer.price and own[-1].at >= own_past.price_began_at(offer.key):
-        own.pop()
-    others = [step for wine_id, past in pasts.items() if wine_id != offer.wine_id for step in past.prices_after(since)]
     stated = original_of(offer.price, offer.currency)
-    steps = [(step, original_of(step.price, offer.currency)) for step in (*own, *others)]
+    steps = [
+        (step, original_of(step.price, offer.currency))
+        for wine_id, past in pasts.items()
+        for step in past.prices_to_beat(offer.key if wine_id == offer.wine_id else None, since=since)
+    ]
     earlier = [price for _, price in steps]
     if offer.old_price:
         earlier.append(original_of(offer.old_price, offer.currency))

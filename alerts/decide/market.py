@@ -109,8 +109,7 @@ class WineMarket:
         last = max(counted, key=lambda offer: (offer.updated_at, offer.withdrawn_at or offer.occurred_at), default=None)
         of_shop = (offer for offer in stored if shopper.merchant_id in (None, offer.conditions.merchant_id))
         return WineNow(
-            # At an equal price, an offer without special terms comes first.
-            offers=tuple(sorted(in_stock, key=lambda offer: (offer.price, offer.key.terms, offer.key.merchant_id))),
+            offers=tuple(sorted(in_stock, key=_best_first)),
             lapsed_price=min(lapsed, default=None),
             has_sold_out=last is not None and last.withdrawn_at is not None and not last.is_lapsed,
             has_other_offers=any(not offer.withdrawn_at for offer in of_shop),
@@ -164,6 +163,11 @@ class WineMarket:
                 prices[look.offer.key] = None if look.offer.is_return else look.offer.old_price
         counted = (price for key, price in prices.items() if price and self.counts(shopper, wine_id, key))
         return min((self.converter.convert(price, shopper.currency) for price in counted), default=None)
+
+
+def _best_first(offer: OfferNow) -> tuple[Decimal, str, datetime, str]:
+    """At an equal price, an offer without special terms comes first, and then the one that had the price first."""
+    return offer.price, offer.key.terms, offer.occurred_at, offer.key.merchant_id
 
 
 def _rank(look: Look, best: OfferNow | None) -> tuple[bool, ...]:

@@ -136,8 +136,9 @@ def _remember_unmet(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: d
     recheck_at = None if memory.is_met else memory.recheck_at
     if recheck_at is not None and recheck_at <= now:
         recheck_at = now + WEEK if has_lapsed else None
+    has_risen = memory.is_met and not has_lapsed and alert.follows_best_price and alert.accepts(memory.last_price)
     memory = memory._replace(is_met=False, offer_id="", recheck_at=recheck_at)
-    if wine.best and not has_lapsed and alert.follows_best_price and alert.accepts(memory.last_price):
+    if wine.best and has_risen:
         return memory._replace(noted_price=Decimal(wine.best.price))  # not as stated, or a rate could move it back
     return memory
 
@@ -191,7 +192,7 @@ def _is_newly_met(alert: AlertTerms, memory: WineMemory, wine: WineNow, offer: O
 
 def _ends_known_lapse(alert: AlertTerms, memory: WineMemory, offer: OfferNow) -> bool:
     """Returns whether the offer is back from a lapse, before which it met the alert."""
-    if offer.lapsed_at is None or offer.lapsed_at < _heard_at(alert, memory):
+    if memory.has_unsent_news or offer.lapsed_at is None or offer.lapsed_at < _heard_at(alert, memory):
         return False
     lapsed_price = offer.old_price or offer.price
     if alert.kind is AlertKind.LOW:

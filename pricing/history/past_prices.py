@@ -127,11 +127,23 @@ class PastPrices:
         """Returns when the best price was last higher than this."""
         return next((_to_time(end) for price, _, end in reversed(self._periods) if price > level), None)
 
-    def price_began_at(self, key: OfferKey) -> datetime:
-        """Returns since when an offer has had its last price, through any lapses."""
+    def prices_to_beat(self, key: OfferKey | None, *, since: datetime) -> list[EarlierPrice]:
+        """Returns the prices of all offers since then. Of those as new as this offer's price, only lower ones."""
+        began_at, current = self._last_price(key) if key else (self._now, None)
+        start, found = to_microseconds(since), []
+        for changes in self._changes.values():
+            for (at, price), (end, _) in pairwise([*changes, (self._now, None)]):
+                if price is None or (end <= start and at < start):
+                    continue
+                if current is None or at < began_at or price < current:
+                    found.append(EarlierPrice(price, _to_time(at)))
+        return found
+
+    def _last_price(self, key: OfferKey) -> Change:
+        """Returns an offer's last price, and since when it has had it, through any lapses."""
         changes = self._changes[key]
-        unchanged = takewhile(lambda change: change[1] == changes[-1][1], reversed(changes))
-        return _to_time(min(map(TIME, unchanged)))
+        *_, first = takewhile(lambda change: change[1] == changes[-1][1], reversed(changes))
+        return first
 
     def prices_after(self, time: datetime) -> list[EarlierPrice]:
         """Returns the best prices that still stood at that time or began later, in order."""

@@ -156,8 +156,11 @@ class History:
             self._compare([])
 
     def redrive(self, which):
+        """Delivers an event again that the ledger has forgotten. It may bring news forward, and repeats no email."""
         self.site.redrive(which)
-        self._compare([])
+        sent, now = self.site.take_emails(), self.clock.now
+        news = [each for owner, _, _ in sent for each in self.reference.look_again(self.alerts[owner], WINE, now)]
+        self._assert_equal(sent, news)
 
     def set_rate(self, dollars_per_euro):
         self.site.set_rate(Decimal(dollars_per_euro))
@@ -195,7 +198,9 @@ class History:
             self._compare(self.reference.check(alert, self.clock.now))
 
     def _compare(self, reports, batch=200):
-        sent = self.site.take_emails(batch)
+        self._assert_equal(self.site.take_emails(batch), reports)
+
+    def _assert_equal(self, sent, reports):
         expected = [(each.owner, each.wine, each.cents) for each in reports]
         assert sorted(sent) == sorted(expected), f"sent {sent}, expected {reports}"
         self.reasons.update(each.reason for each in reports)

@@ -78,8 +78,12 @@ class Past:
         self.latest = {shop: own[-1][1] for shop, own in self.by_shop.items()}
         self.in_stock = {shop: change for shop, change in self.latest.items() if change.cents}
         self.lapsed = {shop: own[-2][1] for shop, own in self.by_shop.items() if own[-1][1].is_lapse}
-        self.offer = min(self.in_stock.values(), key=lambda each: (self.cents(each), each.shop), default=None)
+        self.offer = min(self.in_stock.values(), key=self._rank, default=None)
         self.best = self.offer and self.cents(self.offer)
+
+    def _rank(self, offer: OfferChange) -> tuple[int, datetime]:
+        """Of equal prices, the older one is the best."""
+        return self.cents(offer), self.by_shop[offer.shop][-1][0]
 
     def cents(self, change: OfferChange, day: date = date.max) -> int:
         if not change.currency:
@@ -127,6 +131,7 @@ class WineModel:
     heard_at: datetime  # the last email, or else when the alert began
     news: str = ""  # noticed, and not yet sent
     known: OfferChange | None = None  # the price that a further drop is measured from
+    emailed: OfferChange | None = None
     emailed_at: datetime | None = None
     is_met: bool = False
     due_at: datetime | None = None  # while news or a sale waits
@@ -152,6 +157,7 @@ class WineModel:
         if now < self.due_at:
             return ""
         self.news, self.due_at, self.known, self.is_met = "", None, past.offer, True
+        self.emailed = past.offer
         self.emailed_at = self.heard_at = now
         return reason
 
@@ -193,13 +199,15 @@ class PriceModel(WineModel):
     def notice(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
         if not self.is_within(past.best):
             stands_in = any(self.is_within(past.cents(offer)) for offer in past.lapsed.values())
-            self.was_outside |= self.is_met and past.best is not None and not stands_in
+            if self.is_met and past.best is not None and not stands_in:
+                self.was_outside, self.known = True, self.emailed
             return self.miss(past, now)
         lowered_to = min(map(past.cents, lowered), default=None)
         if not self.is_met and not self.news:
             reason = self._find_arrival(past, now)
             if reason and past.offer.currency and not self.is_within(lowered_to):
-                return ""  # an exchange rate has done it
+                self.was_outside |= reason == "crossing"
+                return ""  # an exchange rate has done it, so the news waits for a shop
             if reason and self._is_only_found(past):
                 self.known = min(self.known or past.offer, past.offer, key=past.cents)
             else:
@@ -218,16 +226,17 @@ class PriceModel(WineModel):
         if self.known is None:
             return "already within" if self.heard_at == now else "arrival"
         lapsed = self.seen.lapsed.get(past.offer.shop)
-        if lapsed and self.is_within(past.cents(lapsed)) and not self.was_outside:
+        has_lapsed_since_heard = lapsed and self.seen.by_shop[past.offer.shop][-1][0] >= self.heard_at
+        if has_lapsed_since_heard and self.is_within(past.cents(lapsed)) and not self.was_outside:
             return ""
         since_heard = [period for period in past.periods(now) if period[1] > self.heard_at]
         if self.was_outside or any(cents and not self.is_within(cents) for _, _, cents in since_heard):
             return "crossing"
         stand_in = self.seen.in_stock.get(past.offer.shop)
         is_only_one = sum(self.is_within(past.cents(offer)) for offer in past.in_stock.values()) == 1
-        if stand_in and is_only_one and not self.is_within(past.cents(stand_in)):
+        if stand_in and is_only_one and not self.is_within(self.seen.cents(stand_in)):
             return "crossing"
-        if past.offer.shop not in self.seen.latest:
+        if past.offer.shop not in self.seen.latest or len(past.by_shop[past.offer.shop]) == 1:
             return "new shop"
         gone_at = None
         for start, end, cents in past.periods(now):
@@ -342,6 +351,11 @@ class Reference:
             if alert.kind == "back" and not (alert.is_paused or model.news):
                 model.resume(self._past(wine, alert))
         return [report for wine, model in models for report in self._look(wine, model, None, now)]
+
+    def look_again(self, alert: ExpectedAlert, wine: str, now: datetime) -> list[ExpectedReport]:
+        """Returns the news that has come about without a change of an offer, as when the usual price has moved."""
+        [model] = [each for each in self.models[wine] if each.alert is alert]
+        return self._look(wine, model, None, now)
 
     def process(self, changes: list[OfferChange], now: datetime) -> list[ExpectedReport]:
         """All changes come before the emails. So an alert reports a wine once, at the price that is then its best."""

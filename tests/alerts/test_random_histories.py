@@ -1,6 +1,6 @@
 """Random histories of one wine, with lapses, currencies, merges, edits, pauses, snoozes and workers that lag behind.
 
-The emails must be those of the independent model in reference.py. A redriven event must change nothing.
+The emails must be those of the independent model in reference.py. A redriven event must repeat no email.
 """
 
 from collections import Counter
@@ -41,6 +41,19 @@ KNOWN_CORNERS = {
     "a rate crosses the target": [("change", IN_EUROS, 8_760), ("set_rate", "1.10"), ("change", A, 15_000)],
     "a merge": [("change", A, 9_500), ("merge", 8_000), ("change", A, 9_000)],
     "a return in a lag": [("change", A, 9_000), ("lapse", A), ("lag", [(A, 10_000), (B, 9_990), (A, 9_501)], 1)],
+    "two shops reach a low together": [("change", B, 9_025), ("lag", [(B, 8_000), (A, 8_000)], 200)],
+    "a rate hides an earlier low": [
+        *[("change", IN_EUROS, 8_160), ("merge", 10_001), ("wait", WEEK)],
+        *[("set_rate", "1.30"), ("change", A, 10_000)],
+    ],
+    "a low lapses in a snooze": [
+        *[("change", A, 12_000), ("change", A, 10_000), ("snooze", "low", COOLDOWN), ("change", A, 15_000)],
+        *[("change", B, 9_000), ("lapse", B), ("wait", WEEK), ("change", B, 9_025)],
+    ],
+    "a rate hides a rise": [
+        *[("change", A, 9_500), ("change", IN_EUROS, 7_140), ("sell_out", IN_EUROS), ("sell_out", A)],
+        *[("change", IN_EUROS, 8_760), ("set_rate", "1.10"), ("change", A, 8_000)],
+    ],
 }
 
 
@@ -53,6 +66,10 @@ def live_in_memory(steps):
 @pytest.mark.parametrize("corner", KNOWN_CORNERS)
 def test_the_rule_matches_the_reference_in_known_corners(corner):
     assert live_in_memory([*EVERY_ALERT, *KNOWN_CORNERS[corner], ("wait", MONTH)])
+
+
+def test_a_low_is_reported_although_a_second_shop_follows_it_at_once():
+    assert live_in_memory([("create", "low"), *KNOWN_CORNERS["two shops reach a low together"]]) == {"new low": 1}
 
 
 @pytest.mark.slow
