@@ -1,7 +1,7 @@
-"""Measures the price feed with real processes: single requests, a burst, its limit, and a failing email provider.
+"""Measures the price feed with real processes: single requests, a burst, its limit, and the time to an email.
 
-    python -m tests.benchmarks.intake                 all four; about a quarter of an hour
-    python -m tests.benchmarks.intake --only single   one of single, burst, limit, promise
+    python -m tests.benchmarks.intake                 all five; about twenty minutes
+    python -m tests.benchmarks.intake --only single   one of single, burst, limit, email, promise
     python -m tests.benchmarks.intake --scale 0.1     a tenth of the burst's four minutes, at the same rate
 
 single: 4 senders with one price per request, as fast as possible. Compares the feed with a bare Django view that does
@@ -11,6 +11,9 @@ burst: four minutes at the promised 50 times 90,000 changes a day while a worker
 prices per request.
 
 limit: raises the rate of single prices in short steps, until half of the requests take more than 100 ms.
+
+email: the burst with 100,000 alerts, of which a hundredth can be met. Measures the time from each 202 until the mail
+server has the email.
 
 promise: the burst with two brownouts of the email provider. Checks that each email is sent within five minutes of the
 202.
@@ -29,11 +32,12 @@ from tests.benchmarks.process import server_cpu_seconds
 from tests.benchmarks.sending import Task, send_all
 from tests.benchmarks.traffic import PER_SECOND, PRICES, SENDERS, RunningSite, summarize
 
-PARTS = ("single", "burst", "limit", "promise")
+PARTS = ("single", "burst", "limit", "email", "promise")
 BURST_SECONDS = 240.0
 TOGETHER = 10  # prices per request, if a merchant sends simultaneous changes together
 LIMIT_RATES = (100, 150, 200, 250, 300, 400, 500, 700, 1_000)
 WAITING_MS = 100.0  # about ten times what a request takes by itself
+EMAIL_ALERTS = 100_000
 STATISTICS = Path("/proc/stat")
 
 
@@ -139,6 +143,21 @@ def limit(running: RunningSite, seconds: float) -> int | None:
     return None
 
 
+# --- From a price to its email ---------------------------------------------------------------------------------
+
+
+def email(scale: float) -> list[float]:
+    """Returns the seconds from each 202 to its email, with one worker and a healthy provider."""
+    seconds, can_be_met = BURST_SECONDS * scale, EMAIL_ALERTS // 100
+    with traffic.running_site(site.fill(traffic.WINES, can_be_met, EMAIL_ALERTS - can_be_met)) as running:
+        sent = running.send(PER_SECOND, seconds)
+        traffic.drain()
+        delays = running.alert_delays(sent)
+    prices = f"{summarize(sent)['count']:,.0f} prices in {seconds:.0f} s"
+    print(f"email: {prices} with {EMAIL_ALERTS:,} alerts; {traffic.describe_delays(delays)}\n", flush=True)
+    return delays
+
+
 # --- The promise -----------------------------------------------------------------------------------------------
 
 
@@ -179,6 +198,8 @@ def main() -> None:
                     burst(running, TOGETHER * PER_SECOND, BURST_SECONDS * options.scale, together=TOGETHER)
                 if "limit" in parts:
                     limit(running, options.seconds)
+        if "email" in parts:
+            email(options.scale)
         if "promise" in parts:
             promise(options.scale)
         server.drop(site.DATABASE)

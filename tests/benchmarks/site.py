@@ -91,10 +91,10 @@ def url() -> str:
     return server.url(DATABASE).replace("postgresql", "postgres")
 
 
-def fill(wines: int, alerts: int) -> list[str]:
+def fill(wines: int, alerts: int, unmet_alerts: int = 0) -> list[str]:
     """Creates an empty site with this many wines and alerts. Returns the merchants' feed keys."""
     server.create(DATABASE)
-    keys: list[str] = call(FILL, str(wines), str(alerts))
+    keys: list[str] = call(FILL, str(wines), str(alerts), str(unmet_alerts))
     server.execute("VACUUM ANALYZE", DATABASE)
     return keys
 

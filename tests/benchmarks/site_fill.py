@@ -21,8 +21,11 @@ from winecellar.accounts.models import User
 SENDERS = 4
 
 
-def main(wines: int, alerts: int) -> list[str]:
-    """Every merchant sells every wine for 100 to 151 dollars. The targets are 101, so every other change meets them."""
+def main(wines: int, alerts: int, unmet_alerts: int = 0) -> list[str]:
+    """Every merchant sells every wine for 100 to 151 dollars. The targets are 101, so every other change meets them.
+
+    The `unmet_alerts` wait for lower prices than any merchant sends.
+    """
     call_command("migrate", verbosity=0)
     with django.db.connection.cursor() as cursor:
         cursor.execute(TABLE)
@@ -30,11 +33,17 @@ def main(wines: int, alerts: int) -> list[str]:
         Wine(id=f"wn_{number}", name=f"Wine {number}", producer="P", vintage=2016, colour="red", country="France")
         for number in range(wines)
     )
-    users = [User.objects.create_user(f"person{n}@bench.example", confirmed=True, name="P") for n in range(100)]
+    people = max(100, alerts)
+    users = [User.objects.create_user(f"person{n}@bench.example", confirmed=True, name="P") for n in range(people)]
     Alert.objects.bulk_create(
-        Alert(user=users[n % 100], wine_id=f"wn_{n * wines // alerts}", target=101, state=Alert.State.ARMED)
+        Alert(user=users[n], wine_id=f"wn_{n * wines // alerts}", target=101, state=Alert.State.ARMED)
         for n in range(alerts)
     )
+    unmet = [
+        Alert(user=users[n // wines % people], wine_id=f"wn_{n % wines}", target=50 + n % 50, state=Alert.State.ARMED)
+        for n in range(unmet_alerts)
+    ]
+    Alert.objects.bulk_create(unmet, batch_size=1_000)
     made = []
     for number in range(SENDERS):
         merchant = Merchant.objects.create(id=f"mch_{number}", name=f"Merchant {number}")
@@ -43,4 +52,4 @@ def main(wines: int, alerts: int) -> list[str]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(main(int(sys.argv[1]), int(sys.argv[2]))), flush=True)
+    print(json.dumps(main(*map(int, sys.argv[1:]))), flush=True)

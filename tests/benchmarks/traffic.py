@@ -144,6 +144,6 @@ def summarize(sent: list[SendResult]) -> dict[str, float]:
 
 def describe_delays(delays: list[float]) -> str:
     return (
-        f"all {len(delays)} emails arrived; from 202 to email p50 {percentile(delays, 0.5):.1f} s, "
-        f"p99 {percentile(delays, 0.99):.1f} s, longest {max(delays):.1f} s (promised: {PROMISE_SECONDS:.0f})"
+        f"all {len(delays)} emails arrived; from 202 to email p50 {percentile(delays, 0.5):.2f} s, "
+        f"p99 {percentile(delays, 0.99):.2f} s, longest {max(delays):.1f} s (promised: {PROMISE_SECONDS:.0f})"
     )
