@@ -37,7 +37,7 @@ class _State:
 
 
 class PartitionTracker:
-    """Hands partitions to the consumers of this process, each to one consumer at a time, in random order.
+    """Hands partitions to the consumers of this process, each to one consumer at a time.
 
     If a scan finds that another worker is busy with a partition, the partition is avoided for a moment. Most scans
     would otherwise look at deliveries that another worker has locked.
@@ -63,7 +63,7 @@ class PartitionTracker:
         """Returns a partition that may have work and that no other consumer here has. Free it with `release`.
 
         Subscriptions that no consumer here serves come first, or with `only_unserved` alone. `least_recent` chooses
-        among the partitions that were not handled lately, so that batches get equally large.
+        the partition whose turn was longest ago, so that none waits for more than one round.
         """
         with self._lock:
             free = self._free()
@@ -78,8 +78,8 @@ class PartitionTracker:
                 quiet = [each for each in free if self._state(each).crowded_until <= now]
                 candidates = quiet or list(free)
                 if least_recent:
-                    candidates.sort(key=lambda each: self._state(each).acquired_at)
-                    candidates = candidates[: (len(candidates) + 1) // 2]
+                    oldest = min(self._state(each).acquired_at for each in candidates)
+                    candidates = [each for each in candidates if self._state(each).acquired_at == oldest]
                 partition = random.choice(candidates)  # noqa: S311  (for fairness, not for secrecy)
             self._state(partition).acquired_at = time.monotonic()
             self._ready.discard(partition)

@@ -138,13 +138,13 @@ def test_partitions_that_always_have_work_take_turns() -> None:
     assert all(one != next_ for one, next_ in pairwise(turns([Partition(1, 0), Partition(1, 1)], 10)))
 
 
-def test_of_many_partitions_none_comes_again_soon_and_workers_do_not_go_in_step() -> None:
+def test_of_many_partitions_each_comes_once_in_a_round_and_workers_do_not_go_in_step() -> None:
     many = [Partition(1, part) for part in range(16)]
     orders = [turns(many, 160) for _ in range(5)]
     for taken in orders:
         for one in many:
             seen = [turn for turn, partition in enumerate(taken) if partition == one]
-            assert min(after - before for before, after in pairwise(seen)) > len(many) / 2 - 1
+            assert {after - before for before, after in pairwise(seen)} == {len(many)}
     assert len({tuple(taken) for taken in orders}) == 5
 
 
