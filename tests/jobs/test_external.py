@@ -1,6 +1,7 @@
 """Effects outside Postgres: no transaction while they happen, each settled on its own, failures classified."""
 
 from collections.abc import Iterator
+from concurrent.futures import wait
 from dataclasses import replace
 from datetime import timedelta
 from threading import Event
@@ -126,6 +127,37 @@ def test_after_a_claim_that_was_full_the_next_one_does_not_wait(
         step(consumer)
         assert consumer.claimed == claimed
     assert pauses == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("second_fails", "claimed"), [(False, 6), (True, 5)])
+def test_a_claim_also_fills_the_slot_of_an_effect_that_succeeds_while_another_is_settled(
+    send: Any, consumer: ExternalConsumer, monkeypatch: pytest.MonkeyPatch, second_fails: bool, claimed: int
+) -> None:
+    gates = [Event() for _ in range(8)]
+
+    def perform(task: Any) -> None:
+        gates[task["seq"] - 1].wait(30)
+        if second_fails and task["seq"] == 2:
+            raise TransientError("provider: 503")
+
+    def let_end(effect: Any) -> None:
+        gates[effect.message.body["seq"] - 1].set()
+        wait([effect.future], 30)
+
+    routes.perform_with.append(perform)
+    send(*"aaaaaaaa", type_="do_outside")  # one partition, and room for 4
+    try:
+        step(consumer)
+        first, second, *_ = consumer.executor._effects
+        let_end(first)
+        assert consumer.executor.free_slots(None) == 0, "no claim may delay its settling"
+        monkeypatch.setattr(routes, "_write", lambda _: let_end(second))
+        step(consumer)
+        assert consumer.claimed == claimed
+    finally:
+        for gate in gates:
+            gate.set()
 
 
 def test_what_is_done_soon_is_settled_together(

@@ -50,6 +50,12 @@ class Effect:
     def run(self, future: Future[Any]) -> None:
         self.stage, self.future = Stage.RUNNING, future
 
+    def has_just_succeeded(self) -> bool:
+        """Returns whether `perform` has returned a result that is not collected yet."""
+        if self.stage is not Stage.RUNNING or self.future is None:
+            return False
+        return self.future.done() and not self.future.cancelled() and self.future.exception() is None
+
     def finish(self, result: Any = None) -> None:
         self.stage, self.result = Stage.FINISHED, result
         self.alone = self.has_lost_connection = False

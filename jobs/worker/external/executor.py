@@ -341,7 +341,10 @@ class ExternalExecutor:
         if self.handler.per_second:  # claim at most a second's worth, so that others who share the rate get a turn
             at_once = min(at_once, max(int(self.handler.per_second), 1))
         waiting = sum(not effect.has_slot for effect in self._effects)
-        return self._runner.free_slots(max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0))
+        free = max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0)
+        if free:  # a claim comes before the next settling anyway, so it can fill these slots too
+            free += sum(effect.has_just_succeeded() for effect in self._effects)
+        return self._runner.free_slots(free)
 
     def find_hung(self) -> str | None:
         """Returns the event of an effect that has passed its time limit. Called by the worker's main thread."""
