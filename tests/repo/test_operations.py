@@ -126,6 +126,12 @@ def test_the_rules_runbooks_exist_and_their_labels_are_known() -> None:
         assert rule["labels"]["severity"] in {"warn", "page"}
 
 
+def test_the_rules_of_a_project_without_runbooks_name_those_of_the_queue(settings):
+    settings.RUNBOOKS = None
+    folders = set(re.findall(r"runbook: (.*)/", render()))
+    assert folders == {"jobs/runbooks"}
+
+
 def test_prometheus_itself_takes_the_rules() -> None:
     promtool = shutil.which("promtool")
     if promtool is None:

@@ -13,7 +13,7 @@ from django.core.management.base import BaseCommand
 
 from jobs.conf import settings
 from jobs.downtime import DATABASE_UNAVAILABLE
-from jobs.incidents.runbooks import all_alarms
+from jobs.incidents.runbooks import all_alarms, runbook_path
 
 HEADER = """\
 # Generated from the list of alarms by `manage.py prometheus_rules`. Do not edit it.
@@ -33,14 +33,14 @@ OUTSIDE = """\
         labels: {{severity: page}}
         annotations:
           summary: '/metrics does not answer. The web server or the database is down.'
-          runbook: docs/runbooks/postgres-failover.md
+          runbook: {away_runbook}
       - alert: WatchmanSilent
         expr: '{silent}'
         for: {opens_after:.0f}s
         labels: {{severity: page}}
         annotations:
           summary: 'No monitor is running. Prometheus repeats what it found last.'
-          runbook: docs/runbooks/scheduler-dead.md
+          runbook: {silent_runbook}
 
   - name: {project}-incidents
     rules:
@@ -56,7 +56,7 @@ RULE = """\
         labels: {{severity: {severity}}}
         annotations:
           summary: '{{{{ $labels.title }}}}'
-          runbook: docs/runbooks/{runbook}.md
+          runbook: {runbook}
 """
 RELEASED_NAMES = {"subscription-suspended": "SubscriptionPaused"}
 # WatchmanSilent notices the first. No metrics are exported during the second: the first rule notices it.
@@ -78,13 +78,15 @@ def render() -> str:
         title=settings.PROJECT_NAME.title(),
         silent=SILENT.format(limit=opens_after / 3),
         opens_after=opens_after,
+        away_runbook=runbook_path(DATABASE_UNAVAILABLE),
+        silent_runbook=runbook_path("watchman-silent"),
     )
     rules = [
         RULE.format(
             name=RELEASED_NAMES.get(name, name.title().replace("-", "")),
             alarm=name,
             severity=alarm.severity,
-            runbook=alarm.runbook.partition("#")[0],
+            runbook=runbook_path(name),
         )
         for name, alarm in all_alarms().items()
         if name not in OUTSIDE_ALARMS
