@@ -17,6 +17,7 @@ from tests.accounts.conftest import PASSWORD, link_in, mails, with_password
 from tests.cast import person, with_app
 from tests.feeds.server import Server
 from tests.pages.html import Page
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.accounts.models import CacheEntry, User
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -79,7 +80,7 @@ def test_the_count_holds_across_processes(tmp_path: Path) -> None:
         for thread in threads:
             thread.start()
         for thread in threads:
-            thread.join(120)
+            thread.join()
     finally:
         server.stop()
     assert Counter(statuses) == {302: PER_HOUR, 429: 24 - PER_HOUR}
@@ -87,7 +88,7 @@ def test_the_count_holds_across_processes(tmp_path: Path) -> None:
 
 
 def post_sign_up(port: int, email: str) -> int:
-    browser = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    browser = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_TIMEOUT)
     try:
         browser.request("GET", "/sign-up")
         form = browser.getresponse()
