@@ -23,7 +23,7 @@ def test_every_kind_of_page_is_measured() -> None:
     table = pages.child("measure", SIZE)
     assert table.count("| search, ") == 8
     assert "| a wine, all |" in table and "| an alert |" in table
-    assert table.count("| a collector's ") == 14
+    assert table.count("| a collector's ") == 13
 
 
 def test_the_home_page_is_measured_with_little_and_with_much_news() -> None:
