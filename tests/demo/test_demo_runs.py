@@ -13,12 +13,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.demo.runner import startup
 from winecellar.embedded_postgres import ROOT, Cluster
 
 pytestmark = pytest.mark.slow
 
-SECONDS = 150
+SECONDS = 5 * WAIT_TIMEOUT  # the demo first creates and fills a database, beside the other long tests
 EMAIL_LINE = "  email  "
 
 
