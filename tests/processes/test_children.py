@@ -112,8 +112,8 @@ def test_a_time_limit_ends_its_task_even_inside_c_and_cancels_an_async_one(
 
 @pytest.mark.soak
 def test_a_task_that_keeps_the_gil_for_longer_than_a_lease_and_the_watchdog_runs_once(start: Start, file: str) -> None:
-    start()
-    start()
+    start(TEST_WATCHDOG="4")
+    start(TEST_WATCHDOG="4")
     assert outcome(tasks.keep_the_gil.enqueue(file, 6)) == ("SUCCESSFUL", 1, [])
     assert len(notes(file)) == 1
 

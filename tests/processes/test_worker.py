@@ -137,7 +137,7 @@ def test_a_worker_paused_past_its_lease_wakes_up_to_nothing(send: Any, processes
 
 @pytest.mark.soak
 def test_a_worker_that_shows_no_sign_of_life_is_replaced_by_its_supervisor(send: Any, processes: Processes) -> None:
-    supervisor = processes.worker("strict", **UNDER_TEST)
+    supervisor = processes.worker("strict", TEST_WATCHDOG="4", **UNDER_TEST)
     send("a")
     wait_until(effects, what="it works")  # until then it has more time
     (child,) = children(supervisor)
