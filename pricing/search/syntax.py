@@ -113,8 +113,9 @@ def without_operators(text: str) -> str:
     """Returns a search for all words of a text, such as the name “For Love or Money”."""
     if not parse_search(text).has_operators:
         return text
-    words = " ".join(term.typed for term in read_search(text))
-    return f'"{words}"' if parse_search(words).has_operators else words
+    terms = read_search(text)
+    words = " ".join(term.typed for term in terms)
+    return words if parse_search(words) == ParsedSearch.of(terms) else f'"{words}"'
 
 
 def _read_tokens(search: str) -> Iterator[Operator | Phrase]:

@@ -1,7 +1,7 @@
 """Searches can have “or”, a minus, ranges of years and adjectives of places. Names keep their hyphens and “or”."""
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from pricing.names.vocabulary import PLACES
@@ -63,6 +63,7 @@ def test_a_name_has_no_operators(name):
 
 
 @given(st.lists(st.sampled_from(["or", " or ", "-", " -", '"', ", ", " ", "red", "merle", "2015", "16", " to "])))
+@example(["20152015", " -", "2015"])  # without the minus, the numbers look like one barcode
 def test_any_text_can_be_searched_by_its_plain_words(parts):
     text = "".join(parts)
     plain = parse_search(without_operators(text))
