@@ -61,10 +61,11 @@ def _mark_further_cases(items: list[pytest.Item]) -> None:
 
 def _put_slow_files_first(items: list[pytest.Item]) -> dict[Path, int]:
     """Otherwise one process would run them alone at the end."""
-    slowness: dict[Path, tuple[int, bool]] = defaultdict(lambda: (0, False))
+    slowness: dict[Path, tuple[int, bool, bool]] = defaultdict(lambda: (0, False, False))
     for item in items:
+        has_full_size = soak.SOAK and item.get_closest_marker("sampled") is not None
         starts_processes = item.get_closest_marker("processes") is not None
-        slowness[item.path] = max(slowness[item.path], (_minutes(item), starts_processes))
+        slowness[item.path] = max(slowness[item.path], (_minutes(item), has_full_size, starts_processes))
     files = sorted(slowness, key=slowness.__getitem__, reverse=True)
     return {path: place for place, path in enumerate(files)}
 
