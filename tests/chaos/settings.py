@@ -14,7 +14,7 @@ if CHAOS_LEASE < PROMISED_LEASE:
     VISIBILITY_TIMEOUT = timedelta(seconds=CHAOS_LEASE)
     HANDLER_TIME_LIMIT = timedelta(seconds=25 * _shorter)
     WORKER_GRACE = timedelta(seconds=20 * _shorter)
-    WORKER_WATCHDOG = timedelta(seconds=2 * CHAOS_LEASE)
+    WORKER_WATCHDOG = timedelta(seconds=env.decimal("CHAOS_WATCHDOG", default=2 * CHAOS_LEASE))
     RETRY_BACKOFF_BASE = timedelta(seconds=_shorter)
     BREAKER_FIRST_WAIT = timedelta(seconds=5 * _shorter)
     BREAKER_LONGEST_WAIT = timedelta(seconds=10 * _shorter)

@@ -93,9 +93,11 @@ class Site:
             command = ["manage.py", "run_worker", "--max-memory=50", *steady_subscriptions(number)]
             self._add(f"steady-{number}", command, DATABASE_URL=direct)
         if whole and schedulers:
+            # No fault hangs them, and a short watchdog would end each of their steps on a busy machine.
+            environment = {"DATABASE_URL": direct, "CHAOS_WATCHDOG": "60"}
             for number in range(schedulers):
-                self._add(f"scheduler-{number}", ["manage.py", "run_scheduler"], DATABASE_URL=direct)
-            self._add("watchman", ["manage.py", "run_watchman"], DATABASE_URL=direct)
+                self._add(f"scheduler-{number}", ["manage.py", "run_scheduler"], **environment)
+            self._add("watchman", ["manage.py", "run_watchman"], **environment)
         self._keeper = threading.Thread(target=self._keep, name="keeper", daemon=True)
 
     def _add(self, name: str, command: Sequence[str], **environment: str) -> None:
