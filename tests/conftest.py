@@ -94,18 +94,6 @@ def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timezone, "now", lambda: now)
 
 
-@pytest.fixture
-def one_load_at_a_time() -> Iterator[None]:
-    """Lets the tests that send a whole site prices at a fixed rate take turns. Two cores cannot keep up with two."""
-    import psycopg
-
-    from tests import databases
-
-    with psycopg.connect(databases.url(), autocommit=True) as session:
-        session.execute("SELECT pg_advisory_lock(hashtext('load'))")  # until the session ends
-        yield
-
-
 @pytest.fixture(scope="session", autouse=True)
 def _quick_to_begin() -> Iterator[None]:
     """Replaces a slow password hash, and a scan of all static files for each new test client."""

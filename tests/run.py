@@ -40,6 +40,8 @@ CHECKS: list[tuple[str, list[str], dict[str, str]]] = [
 
 # Only a long test uses it, and each process would take a second to load it.
 WITHOUT_SCHEMATHESIS = ["-p", "no:schemathesis", "--ignore=tests/feeds/test_schemathesis.py"]
+# Its long run has to catch up with a load that fills two cores.
+NEEDS_ALL_CORES = "tests/chaos/test_chaos.py"
 
 
 def main(arguments: list[str]) -> int:
@@ -67,8 +69,11 @@ def main(arguments: list[str]) -> int:
                 checks = pool.submit(_failed_checks)
                 if not (ROOT / ".pytest_cache").exists():
                     _prepare_first_run()
-                failed = _failed_tests(arguments if suite == "all" else [*WITHOUT_SCHEMATHESIS, *arguments])
+                left_out = [f"--ignore={NEEDS_ALL_CORES}"] if suite == "all" else WITHOUT_SCHEMATHESIS
+                failed = _failed_tests([*left_out, *arguments])
                 failed += checks.result()
+            if suite == "all":
+                failed += _failed_tests([NEEDS_ALL_CORES, *arguments])
     finally:
         if environment.started:
             environment.embedded_postgres.default().stop()

@@ -68,7 +68,6 @@ def test_the_site_keeps_its_promises_through_the_most_important_faults(tmp_path:
 
 
 @pytest.mark.soak
-@pytest.mark.usefixtures("one_load_at_a_time")
 def test_the_site_keeps_its_promises_through_a_minute_of_every_fault(tmp_path: Path) -> None:
     report = run_chaos(tmp_path, "--seconds", "60", "--rate", "200")
     assert report["is_right"], f"a killed worker's messages ran again too late: {report['orphans']}"

@@ -125,7 +125,6 @@ def test_demo_refuses_to_run_in_production(cluster):
 
 @pytest.mark.soak
 @pytest.mark.processes
-@pytest.mark.usefixtures("one_load_at_a_time")
 def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     demo = start(cluster, "--seconds", "8", "--port", str(free_port()), "--seed", "7", "--rate", "8")
     output, _ = demo.communicate(timeout=SECONDS)
@@ -161,7 +160,6 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     ],
     ids=["at once", "after Postgres", "among the processes", "while prices flow"],
 )
-@pytest.mark.usefixtures("one_load_at_a_time")
 def test_signal_ends_all_processes_at_any_time(used_cluster, number, after, code):
     demo = start(used_cluster, "--port", str(free_port()))
     read_until(demo, after)
@@ -174,7 +172,6 @@ def test_signal_ends_all_processes_at_any_time(used_cluster, number, after, code
 
 @pytest.mark.soak
 @pytest.mark.processes
-@pytest.mark.usefixtures("one_load_at_a_time")
 def test_second_demo_is_refused_and_a_killed_demo_does_not_block_the_next(used_cluster):
     first = start(used_cluster, "--port", str(free_port()))
     read_until(first, EMAIL_LINE)

@@ -153,7 +153,6 @@ def wait_for_background_work(observer: Observer, since: datetime) -> None:
 
 @pytest.mark.soak(minutes=3)
 @pytest.mark.processes
-@pytest.mark.usefixtures("one_load_at_a_time")
 def test_the_site_loses_no_accepted_price_when_its_primary_is_killed_and_the_next_one_is_cut_off(
     nodes: Nodes,
     processes: Processes,
