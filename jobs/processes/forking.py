@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable, Collection
 from typing import Any, NoReturn
 
-from jobs.processes import exit_handlers, exporters, own_files
+from jobs.processes import exit_handlers, exporters, own_files, start_method
 
 
 class _Prepared:
@@ -21,12 +21,15 @@ def fork(run: Callable[[], NoReturn], files: Collection[int]) -> int:
     """Calls `run` in a copy of this process, which keeps only `files` of our own. Returns its process id."""
     if _Prepared.pid != os.getpid():
         _prepare()
+    was_exporting = bool(exporters.threads())
     if pid := os.fork():
         return pid
     try:
         own_files.close_all(keep=files)
         exit_handlers.forget_inherited()
         exporters.detach_from_parent()
+        if was_exporting:
+            start_method.overlook_inherited_sockets()
         for generator in _Prepared.generators:
             _seed(generator)
         run()

@@ -36,6 +36,7 @@ POLL_SECONDS = 0.02
 class _Decision:
     pid = 0  # of the process that has made it
     is_fresh = False  # also holds for all processes below that one
+    overlooked: set[str] = set()  # sockets, as `_list_files` names them
 
 
 def may_fork() -> bool:
@@ -49,6 +50,15 @@ def may_fork() -> bool:
 def stay_fresh() -> None:
     """Takes over the decision of the process that has started this one fresh."""
     _Decision.is_fresh = True
+
+
+def overlook_inherited_sockets() -> None:
+    """Keeps the sockets that this new fork has from counting as obstacles.
+
+    An exporter of the parent may have been in the middle of a request. Its socket then looks like any other for good,
+    since the thread that would finish the request is gone.
+    """
+    _Decision.overlooked = {name for name in _list_files().values() if name.startswith("socket:")}
 
 
 def system_can_fork() -> bool:
@@ -97,15 +107,25 @@ def _find_threads() -> list[str]:
 def _find_files() -> list[str]:
     found = []
     harmless = {0, 1, 2, *exporters.sockets()}
-    for entry in list(OPEN_FILES.iterdir()):
-        file = int(entry.name)
-        with suppress(OSError):  # it was that of the listing
-            if file not in harmless and not own_files.has(file) and (description := _describe_if_harmful(file)):
+    for file, name in _list_files().items():
+        if file in harmless or name in _Decision.overlooked or own_files.has(file):
+            continue
+        with suppress(OSError):  # another thread has closed it
+            if description := _describe_if_harmful(file, name):
                 found.append(description)
     return found
 
 
-def _describe_if_harmful(file: int) -> str | None:
+def _list_files() -> dict[int, str]:
+    """Returns the names of the open files by descriptor: a path, or a kind and an inode, such as `socket:[4711]`."""
+    names = {}
+    for entry in list(OPEN_FILES.iterdir()):
+        with suppress(OSError):  # it was that of the listing
+            names[int(entry.name)] = str(entry.readlink())
+    return names
+
+
+def _describe_if_harmful(file: int, name: str) -> str | None:
     """Returns what an open file is, unless several processes can use it at once."""
     mode = os.fstat(file).st_mode
     if stat.S_ISSOCK(mode):
@@ -114,7 +134,7 @@ def _describe_if_harmful(file: int) -> str | None:
     is_log = stat.S_ISREG(mode) and fcntl.fcntl(file, fcntl.F_GETFL) & os.O_APPEND
     if was_inherited or is_log or stat.S_ISCHR(mode) or stat.S_ISDIR(mode):
         return None
-    return "a pipe" if stat.S_ISFIFO(mode) else f"the file {(OPEN_FILES / str(file)).readlink()}"
+    return "a pipe" if stat.S_ISFIFO(mode) else f"the file {name}"
 
 
 def _describe_socket(file: int) -> str | None:

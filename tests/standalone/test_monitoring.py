@@ -127,6 +127,12 @@ def test_a_fork_exports_metrics_although_its_parent_was_in_the_middle_of_an_expo
     assert "exported by the fork" in project.python("-m", "monitored.slow_export")
 
 
+def test_a_fork_may_fork_although_its_parent_was_in_the_middle_of_a_request(project: Project, tmp_path: Path) -> None:
+    printed = having(project, EXPORTS=str(tmp_path)).python("-m", "monitored.slow_request")
+    assert "with the parent's socket: may fork" in printed
+    assert "with a socket of its own: starts fresh" in printed
+
+
 @pytest.mark.parametrize("method", [pytest.param("fork", marks=pytest.mark.soak), "fresh"])
 def test_a_read_only_file_system_suffices_and_the_forks_of_a_task_have_their_own_sessions(
     project: Project, method: str
