@@ -22,7 +22,7 @@ from jobs.processes.command import ProcessCommand, run_command
 from jobs.processes.loops import StopSignal, retry_until_database_answers
 from jobs.processes.subprocesses import set_up_processes
 from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat, Program, Supervisor
-from jobs.worker.process.preloading import import_task_modules
+from jobs.worker.process.preloading import import_task_modules, index_urls
 from winecellar import embedded_postgres
 from winecellar.config.log_config import show_only_problems
 from winecellar.config.setups import Setup
@@ -59,6 +59,7 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
     for module in ("winecellar.wsgi", settings.ROOT_URLCONF, settings.QUEUE_ROUTES, settings.SCHEDULE, settings.HOOKS):
         import_module(module)  # so that the processes share it
     import_task_modules()
+    index_urls()
     code = supervisor.run()
     if started_postgres:
         embedded_postgres.default().stop()

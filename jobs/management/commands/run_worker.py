@@ -17,7 +17,7 @@ from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.subprocesses import exit_now, require_unix, set_up_processes
 from jobs.processes.supervisor import WORKER, Heartbeat, Program, Supervisor
 from jobs.worker.external.children.handler import ChildLimits
-from jobs.worker.process.preloading import import_task_modules
+from jobs.worker.process.preloading import import_task_modules, index_urls
 from jobs.worker.process.selection import UnknownNameError, select_subscriptions
 from jobs.worker.process.worker import Worker, drain
 
@@ -97,6 +97,7 @@ class Command(ProcessCommand):
         set_up_processes(logs.show_progress)
         lifeline = reloader.join_reloader() if reload else None
         import_task_modules(subscriptions)
+        index_urls()
         work = partial(_work, subscriptions, ChildLimits(max_tasks, max_memory))
         if unsupervised or heartbeat:
             exit_now(work(heartbeat or Heartbeat(None)))  # effects that were requeued must not run on
