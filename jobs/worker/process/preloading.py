@@ -32,7 +32,7 @@ def import_task_modules(subscriptions: Collection[str] = ()) -> None:
 
 
 def index_urls() -> None:
-    """Has Django index the project's URLs, if they are imported already.
+    """Makes Django index the project's URLs, if they are imported already.
 
     The first `reverse()` of a process does that, which would otherwise count against a handler's time limit.
     """
