@@ -8,6 +8,7 @@ from jobs.incidents.downtime import notice_downtime
 from jobs.lib import database
 from jobs.metrics import queue_sampler
 
+MICROSECOND = timedelta(microseconds=1)
 TIME_COLUMNS = """
 SELECT c.relname, string_agg(format('%I = %1$I - $1', a.attname), ', ')
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
@@ -18,10 +19,12 @@ GROUP BY 1
 
 
 def _move_back(time: timedelta) -> None:
+    """Moves all times in two steps. In one, a row could take a unique minute that another row has not left yet."""
     with connection.cursor() as cursor:
         cursor.execute(TIME_COLUMNS)
         for table, changes in cursor.fetchall():
-            cursor.execute(f"UPDATE {table} SET {changes.replace('$1', '%(time)s')}", {"time": time})
+            for step in (MICROSECOND, time - MICROSECOND):
+                cursor.execute(f"UPDATE {table} SET {changes.replace('$1', '%(step)s')}", {"step": step})
 
 
 def _count_queue() -> None:
