@@ -12,11 +12,10 @@ from jobs.scheduler.job import Run
 from jobs.scheduler.runner import recover_expired_runs
 from tests.faults.crash import Points, sweep
 from tests.jobs.scheduler.conftest import (
-    DAY,
     chunks,
-    known_since,
     let_lock_run_out,
     let_wait_pass,
+    make_latest_slot_due,
     only,
     schedule,
     scheduler,
@@ -45,7 +44,7 @@ def test_a_slot_dies_at_every_point(schedule: Any) -> None:
     jobs = only(schedule, "yearly")
     JobLock.objects.exclude(job="yearly").delete()
     ScheduledJob.objects.exclude(name="yearly").delete()
-    known_since("yearly", database.now() - 400 * DAY)
+    make_latest_slot_due("yearly")
 
     def act(points: Points) -> None:
         scheduler(jobs).step(database.now())

@@ -16,7 +16,7 @@ from jobs.lib import database
 from jobs.models import Incident, JobLock, JobRun, Process
 from jobs.scheduler import control
 from tests import databases
-from tests.jobs.scheduler.conftest import DAY, chunks, known_since, schedule
+from tests.jobs.scheduler.conftest import DAY, chunks, known_since, make_latest_slot_due, schedule
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 
 __all__ = ["schedule"]
@@ -51,7 +51,7 @@ LONG = {"SCHEDULE_ACT": "chunks", "SCHEDULE_CHUNKS": "10000"}  # long enough to 
 def test_a_slot_runs_in_a_process_of_its_own_and_the_scheduler_stops_with_zero(
     schedule: Any, processes: Processes
 ) -> None:
-    known_since(JOB, database.now() - 400 * DAY)
+    make_latest_slot_due(JOB)
     scheduler = start(processes)
     wait_until(lambda: JobRun.objects.filter(job=JOB, outcome="ran"), what="the slot is caught up")
     assert run().owner.endswith(f":{scheduler.pid}")

@@ -7,9 +7,8 @@ import psutil
 import pytest
 
 from jobs.errors import TimeLimitError
-from jobs.lib import database
 from jobs.models import DeadLetter, JobRun, Process
-from tests.jobs.scheduler.conftest import DAY, known_since, schedule
+from tests.jobs.scheduler.conftest import make_latest_slot_due, schedule
 from tests.processes import child_tasks as tasks
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, is_running, wait_until
 from tests.processes.test_children import Start, file, notes, outcome, start
@@ -35,7 +34,7 @@ def test_a_worker_runs_tasks_and_kills_them_with_their_programs(start: Start, fi
 
 @pytest.mark.usefixtures("schedule")
 def test_serve_runs_the_site_and_a_scheduled_job(processes: Processes, address: str) -> None:
-    known_since(JOB, database.now() - 400 * DAY)
+    make_latest_slot_due(JOB)
     site = processes.start("manage.py", "serve", BIND=address, **UNDER_TEST, **LIKE_MACOS)
     wait_until(lambda: JobRun.objects.filter(job=JOB, outcome="ran"), what="the slot is caught up")
     wait_until(lambda: answers(address), what="the website answers")

@@ -8,8 +8,9 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from jobs.lib import database
 from jobs.models import JobRun, ScheduledJob
-from jobs.scheduler import store
+from jobs.scheduler import cron, store
 from jobs.scheduler.job import Job, Run, load_schedule
 from jobs.scheduler.runner import execute_run
 from jobs.scheduler.scheduler import Scheduler
@@ -86,6 +87,12 @@ def scheduler(jobs: dict[str, Job], processes: Any = None) -> Scheduler:
 def known_since(name: str, time: datetime) -> None:
     """Makes the job look as if it was declared then and no slot was planned since."""
     ScheduledJob.objects.filter(name=name).update(first_seen_at=time, noted_until=time)
+
+
+def make_latest_slot_due(name: str) -> None:
+    """Gives the job exactly one slot to catch up, whatever today's date is."""
+    latest_slot = cron.latest_slot(load_schedule()[name].cron, database.now())
+    known_since(name, latest_slot - MINUTE)
 
 
 def outcomes(name: str) -> list[tuple[str, str]]:

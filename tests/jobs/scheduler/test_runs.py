@@ -27,6 +27,7 @@ from tests.jobs.scheduler.conftest import (
     known_since,
     let_lock_run_out,
     let_wait_pass,
+    make_latest_slot_due,
     only,
     outcomes,
     run_of,
@@ -38,7 +39,7 @@ from tests.jobs.scheduler.under_test import acts, write_chunk
 @pytest.fixture
 def begin(schedule: Any) -> Callable[[], Run]:
     """Begin the yearly job's slot, now, as a scheduler does."""
-    known_since("yearly", database.now() - 400 * DAY)
+    make_latest_slot_due("yearly")
     held = Held()
 
     def begin() -> Run:
@@ -248,7 +249,7 @@ def test_a_crashing_slot_is_given_up_after_its_attempts(schedule: Any, begin: An
 
 @pytest.mark.slow
 def test_a_scheduler_kills_its_own_child_whose_run_was_found_dead(schedule: Any) -> None:
-    known_since("yearly", database.now() - 400 * DAY)
+    make_latest_slot_due("yearly")
     held = Held()
     one = scheduler(only(schedule, "yearly"), held)
     one.step(database.now())
