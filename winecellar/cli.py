@@ -80,7 +80,11 @@ def manage(program: str, command: Sequence[str]) -> int:
     # There Django loads the code itself, and after a mistake in it waits for the next change instead of exiting.
     is_reloading = name == "runserver" and DJANGO_AUTORELOAD_ENV in os.environ
     try:
-        if name not in HELP_COMMANDS and not is_reloading:
+        if is_reloading:
+            from winecellar.deployment.reloader import keep_watching_after_mistakes
+
+            keep_watching_after_mistakes()
+        elif name not in HELP_COMMANDS:
             with loading_code():
                 django.setup()
         if name not in {*CODE_COMMANDS, STARTS_POSTGRES}:

@@ -158,12 +158,18 @@ def test_runserver_outlives_a_mistake_in_the_code(tmp_path):
     module.write_text("from winecellar.settings import *\nINSTALLED_APPS += ['own_app']\n")
     app = tmp_path / "own_app.py"
     app.write_text("")
+    mistake = tmp_path / "mistake.py"
+    mistake.write_text("def (")
     options = ("--settings=own_settings", f"--pythonpath={tmp_path}")
     with real_runserver(tmp_path / "log", *options, LOG_LEVEL="DEBUG") as wait_for:
         wait_for("Quit the server")
         wait_for(f"{app} first seen")
-        app.write_text("def (")
-        wait_for("Exception in thread django-main-thread")  # and not in the one that watches the files
+        wait_for(f"Watching dir {ROOT / 'winecellar' / 'templates'}")
+        app.write_text("import mistake")
+        wait_for("SyntaxError")
+        wait_for(f"{mistake} first seen")
+        mistake.write_text("print('The corrected code runs.', flush=True)")
+        wait_for("The corrected code runs.")
 
 
 @pytest.mark.slow
