@@ -19,7 +19,7 @@ GROUP BY 1
 
 
 def _move_back(time: timedelta) -> None:
-    """Moves all times in two steps. In one, a row could take a unique minute that another row has not left yet."""
+    """Moves all times back. Takes two steps, or a row could collide with the key of a row that has not moved yet."""
     with connection.cursor() as cursor:
         cursor.execute(TIME_COLUMNS)
         for table, changes in cursor.fetchall():
