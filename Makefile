@@ -53,7 +53,7 @@ demo: $(DEMO)  ## run the demo of prices, alerts and emails; SECONDS=30 limits i
 demo-incident: $(DEMO)  ## replay the incident with 341 dead letters, from alarm to redrive; PORT=8010 sets the port
 	@$(BIN)/python -m winecellar.demo.incident --port $(or $(PORT),8010)
 
-RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
+RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.tools.run
 
 test: $(STAMP)  ## run all checks and the quick tests; SUITE=ci adds those of CI, ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
 	@SUITE=$(or $(SUITE),test) $(RUN_TESTS)
@@ -71,17 +71,17 @@ else
 endif
 
 check: $(STAMP)  ## run only the static checks: format, templates, lint, types, imports, migrations
-	@$(BIN)/python -m tests.run --checks-only
+	@$(BIN)/python -m tests.tools.run --checks-only
 
 format: $(STAMP)  ## format the code and indent the templates
 	@$(BIN)/ruff format . && $(BIN)/ruff check --fix .
-	@$(BIN)/python -m tests.templates
+	@$(BIN)/python -m tests.tools.templates
 
 requirements: $(BIN)/uv  ## upgrade all pinned packages, with hashes
-	@$(BIN)/python -m tests.pins
+	@$(BIN)/python -m tests.tools.pins
 
 audit: $(STAMP)  ## write the SBOM, warn about outdated packages, fail on known vulnerabilities
-	@$(BIN)/python -m tests.audit
+	@$(BIN)/python -m tests.tools.audit
 
 fuzz: $(STAMP)  ## test every parser with N=100000 malformed inputs; SEED=7 repeats a run
 	@$(BIN)/python -m tests.fuzz -n $(or $(N),100000) $(if $(SEED),--seed $(SEED))

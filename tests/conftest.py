@@ -1,4 +1,4 @@
-"""Configures pytest for all tests. tests/environment.py sets the environment before Django reads it."""
+"""Configures pytest for all tests. tests/helpers/environment.py sets the environment before Django reads it."""
 
 import gc
 import os
@@ -13,9 +13,9 @@ from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
 from hypothesis.internal.conjecture import providers
 
-from tests import offline, soak, time_limits
+from tests.helpers import offline, soak, time_limits
 
-pytest_plugins = ["tests.suites", "tests.outcomes"]
+pytest_plugins = ["tests.helpers.suites", "tests.helpers.outcomes"]
 # No time limits, which a busy machine would exceed. Only the long tests try other examples in each run.
 hypothesis_settings.register_profile(
     "tests",
@@ -43,7 +43,7 @@ MODULES_WITH_JITTER = (
 
 def pytest_sessionstart() -> None:
     """Stops before the first test, and before xdist starts its processes, if the tests cannot use their server."""
-    from tests import databases
+    from tests.helpers import databases
 
     if problem := databases.find_server_problem():
         raise pytest.UsageError(problem)
@@ -99,7 +99,7 @@ def _quick_to_begin() -> Iterator[None]:
     """Replaces a slow password hash, and a scan of all static files for each new test client."""
     from django.test import override_settings
 
-    with override_settings(PASSWORD_HASHERS=["tests.hashers.FastHasher"], WHITENOISE_AUTOREFRESH=True):
+    with override_settings(PASSWORD_HASHERS=["tests.helpers.hashers.FastHasher"], WHITENOISE_AUTOREFRESH=True):
         yield
 
 
@@ -131,7 +131,7 @@ def django_db_setup(django_test_environment: None, django_db_blocker: Any) -> No
     """Gives each test process a database with all tables. Replaces pytest-django's fixture."""
     from django.db import connection
 
-    from tests import clean, databases
+    from tests.helpers import clean, databases
 
     clean.replace_django_cleanup()
     name = f"test_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"

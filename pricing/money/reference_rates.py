@@ -1,7 +1,7 @@
 """Provides the dated exchange rates that come with the package. They count where the site has no better ones. Pure.
 
 data/eurofxref.csv is the European Central Bank's file of one day. data/other_currencies.csv has the currencies that
-the ECB does not publish, from https://github.com/fawazahmed0/exchange-api. tests/reference_rates.py renews them.
+the ECB does not publish, from https://github.com/fawazahmed0/exchange-api. tests/tools/reference_rates.py renews them.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
+from tests.helpers.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
 
 @pytest.fixture(autouse=True)

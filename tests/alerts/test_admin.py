@@ -12,7 +12,7 @@ from alerts.deliver.channels import services
 from alerts.deliver.email import suppressions
 from alerts.models import Channel, Suppression
 from jobs.models import Breaker
-from tests.cast import NOW, person, with_app
+from tests.helpers.cast import NOW, person, with_app
 from winecellar.accounts.models import User
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]

@@ -16,8 +16,8 @@ from alerts.deliver.email.compose import compose
 from alerts.models import Alert, Notification, Suppression
 from jobs.models import DeadLetter, Delivery
 from jobs.worker.process.worker import drain
-from tests.cast import alert, merchant, person, price, wine
-from tests.pages.html import rows
+from tests.helpers.cast import alert, merchant, person, price, wine
+from tests.helpers.pages.html import rows
 from winecellar.accounts.models import User
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]

@@ -13,7 +13,7 @@ from django.test.utils import CaptureQueriesContext
 from alerts.deliver.channels import services
 from alerts.models import Notification
 from jobs.worker.process.worker import drain
-from tests.cast import NOW, alert, merchant, person, price, wine
+from tests.helpers.cast import NOW, alert, merchant, person, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 ATOM = "{http://www.w3.org/2005/Atom}"

@@ -13,7 +13,7 @@ from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.alerts.test_matching import first_check
-from tests.cast import NOW, alert, merchant, wine
+from tests.helpers.cast import NOW, alert, merchant, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 MINUTE = timedelta(minutes=1)

@@ -15,9 +15,9 @@ from alerts.models import Suppression
 from jobs.lib.webhook_signatures import Signed, read_secret, sign
 from jobs.models import DeadLetter
 from jobs.worker.process.worker import drain
-from tests.cast import alert, person, price
-from tests.mailers import use_email_backend
-from tests.pages.html import Page
+from tests.helpers.cast import alert, person, price
+from tests.helpers.mailers import use_email_backend
+from tests.helpers.pages.html import Page
 
 pytestmark = pytest.mark.django_db(transaction=True)
 SECRET = "whsec_" + base64.b64encode(b"s" * 24).decode()

@@ -15,9 +15,9 @@ from alerts.deliver.channels import apprise_services, services
 from alerts.models import Alert, Channel, ChannelDelivery, Notification
 from jobs.models import Breaker, Delivery
 from jobs.worker.process.worker import drain
-from tests.alerts.outage import wait_for_end
-from tests.alerts.receiver import Receiver, answers, breaks_off, receiving
-from tests.cast import NOW, alert, person, price
+from tests.helpers.alerts.outage import wait_for_end
+from tests.helpers.alerts.receiver import Receiver, answers, breaks_off, receiving
+from tests.helpers.cast import NOW, alert, person, price
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -25,9 +25,9 @@ from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.outbox import publish
 from jobs.testing import published
 from jobs.worker.process.worker import drain
-from tests.alerts.receiver import Receiver, answers, receiving, refuse_to_connect, resolve_to
 from tests.alerts.test_apprise_services import answer_with
-from tests.cast import NOW, alert, person, price, wine
+from tests.helpers.alerts.receiver import Receiver, answers, receiving, refuse_to_connect, resolve_to
+from tests.helpers.cast import NOW, alert, person, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -15,9 +15,20 @@ from jobs.worker.process.worker import drain
 from pricing.history import reduction_store
 from pricing.models import ExchangeRate, Reduction
 from pricing.money.amounts import format_money
-from tests.alerts.market import CURRENCIES, ask, emails, moment, page, plain, sell, sell_out, set_rates, subjects
-from tests.cast import person, wine
-from tests.soak import number
+from tests.helpers.alerts.market import (
+    CURRENCIES,
+    ask,
+    emails,
+    moment,
+    page,
+    plain,
+    sell,
+    sell_out,
+    set_rates,
+    subjects,
+)
+from tests.helpers.cast import person, wine
+from tests.helpers.soak import number
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.valuation.history import compare_with_now
 from winecellar.cellars.valuation.nightly import value_cellars

@@ -22,9 +22,9 @@ from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.models import Delivery, JobRun, LoggedMessage
 from jobs.scheduler.job import CatchUp, load_schedule
 from jobs.worker.process.worker import drain
-from tests.alerts.digests import DAY, SLOT, Worth, fell, make, watcher
-from tests.cast import merchant, person, wine
-from tests.pages.html import rows
+from tests.helpers.alerts.digests import DAY, SLOT, Worth, fell, make, watcher
+from tests.helpers.cast import merchant, person, wine
+from tests.helpers.pages.html import rows
 from winecellar.cellars.models import Cellar
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -271,7 +271,7 @@ def test_an_older_summary_does_not_call_its_change_one_of_prices() -> None:
 @pytest.mark.slow
 def test_people_who_ask_for_it_are_reminded_what_to_drink_next() -> None:
     """Also in a week without other news, with the most urgent first, the overdue apart, and young wines left out."""
-    from tests.cellars.cast import bottle, cellar
+    from tests.helpers.cellars.cast import bottle, cellar
     from winecellar.cellars.weekly_email import drink_reminders
 
     year = timezone.localdate().year

@@ -17,7 +17,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
 from jobs.worker.process.worker import drain
-from tests.cast import NOW, alert, merchant, price, wine
+from tests.helpers.cast import NOW, alert, merchant, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from alerts import scheduled_jobs
 from alerts.models import Decision, Digest
-from tests.cast import alert
+from tests.helpers.cast import alert
 
 
 @pytest.mark.django_db

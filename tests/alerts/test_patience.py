@@ -18,13 +18,13 @@ from alerts.models import ChannelDelivery
 from jobs.lib import database
 from jobs.models import DeadLetter, Incident
 from jobs.worker.process.worker import drain
-from tests.alerts.outage import mails_to_send, wait_for_end, waiting
-from tests.alerts.receiver import answers
 from tests.alerts.test_channel_retry import LIMITS
 from tests.alerts.test_channels import let_waits_pass, receiver
 from tests.alerts.test_provider_outage import provider
-from tests.cast import NOW, person
-from tests.downtimes import stay_off, stay_on
+from tests.helpers.alerts.outage import mails_to_send, wait_for_end, waiting
+from tests.helpers.alerts.receiver import answers
+from tests.helpers.cast import NOW, person
+from tests.helpers.downtimes import stay_off, stay_on
 
 __all__ = ["provider", "receiver"]
 SECOND, MINUTE, HOUR, DAY = timedelta(seconds=1), timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)

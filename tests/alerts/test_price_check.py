@@ -29,9 +29,9 @@ from jobs.worker.external import consumer as external_consumer
 from jobs.worker.external import executor as external_executor
 from jobs.worker.process.worker import drain
 from pricing.models import Offer
-from tests.alerts.outage import let_pass, wait_for_end
-from tests.cast import alert, merchant, price, wine
-from tests.pages.html import Page
+from tests.helpers.alerts.outage import let_pass, wait_for_end
+from tests.helpers.cast import alert, merchant, price, wine
+from tests.helpers.pages.html import Page
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 

@@ -23,8 +23,8 @@ from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.external.circuit_breaker import CircuitBreaker, CircuitState
 from jobs.worker.process.worker import drain
-from tests.alerts.outage import let_pass, mails_to_send, wait_for_end, waiting
-from tests.cast import alert, price, wine
+from tests.helpers.alerts.outage import let_pass, mails_to_send, wait_for_end, waiting
+from tests.helpers.cast import alert, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

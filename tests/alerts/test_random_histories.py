@@ -9,12 +9,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests import soak
-from tests.alerts.histories import IN_EUROS, A, B, History, draw_history
-from tests.alerts.real_site import RealSite
-from tests.alerts.reference import COOLDOWN, FORTNIGHT, MONTH, WEEK
-from tests.alerts.simulation import SiteClock
-from tests.alerts.site_in_memory import SiteInMemory
+from tests.helpers import soak
+from tests.helpers.alerts.histories import IN_EUROS, A, B, History, draw_history
+from tests.helpers.alerts.real_site import RealSite
+from tests.helpers.alerts.reference import COOLDOWN, FORTNIGHT, MONTH, WEEK
+from tests.helpers.alerts.simulation import SiteClock
+from tests.helpers.alerts.site_in_memory import SiteInMemory
 
 EVERY_ALERT = [("create", owner) for owner in ("target", "shop", "any", "search", "any-search", "low", "back")]
 SNOOZES = [("snooze", owner, WEEK) for owner in ("target", "any", "search", "any-search", "back")]

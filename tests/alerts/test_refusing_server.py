@@ -18,9 +18,9 @@ from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.process.worker import drain
-from tests.alerts.outage import let_pass
-from tests.cast import alert, person, price, wine
-from tests.mailers import use_email_url
+from tests.helpers.alerts.outage import let_pass
+from tests.helpers.cast import alert, person, price, wine
+from tests.helpers.mailers import use_email_url
 from winecellar.accounts.models import AccountMail
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]

@@ -10,7 +10,7 @@ from alerts.models import Alert
 from jobs.worker.process.worker import drain
 from pricing.models import Wine
 from tests.alerts.test_alert_kinds import make_run
-from tests.cast import alert, person, wine
+from tests.helpers.cast import alert, person, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 run = scheduled_jobs.notify_of_retired_wines

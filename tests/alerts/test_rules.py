@@ -12,10 +12,10 @@ from alerts.decide.memories import StoredMemory
 from alerts.decide.rules import DecisionOutcome, decide
 from pricing.money.conversion import Converted, Converter
 from pricing.shopper import OfferKey
-from tests.alerts.histories import WINE, A, B
-from tests.alerts.reference import ExpectedAlert, OfferChange
-from tests.alerts.site_in_memory import SiteInMemory
-from tests.pricing.pasts import offer_with, past_of
+from tests.helpers.alerts.histories import WINE, A, B
+from tests.helpers.alerts.reference import ExpectedAlert, OfferChange
+from tests.helpers.alerts.site_in_memory import SiteInMemory
+from tests.helpers.pricing.pasts import offer_with, past_of
 
 NOW = datetime(2026, 3, 14, 9, 12, tzinfo=UTC)
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)

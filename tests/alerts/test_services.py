@@ -16,8 +16,8 @@ from alerts.models import Alert, Decision, Notification
 from alerts.services import AlertRequest
 from jobs.models import LoggedMessage
 from pricing.models import Offer, Wine
-from tests.cast import NOW, alert, merchant, person, price, wine
-from tests.time_limits import WAIT_TIMEOUT
+from tests.helpers.cast import NOW, alert, merchant, person, price, wine
+from tests.helpers.time_limits import WAIT_TIMEOUT
 
 
 def create_alert(threshold: str = "150.00", **fields: Any) -> Alert:

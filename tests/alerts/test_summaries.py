@@ -21,10 +21,10 @@ from jobs.messages import Message
 from jobs.models import Breaker
 from jobs.worker.process.worker import drain
 from pricing.models import Offer
-from tests.alerts.digests import SLOT, fell, fenced, make, watcher
-from tests.alerts.market import sell
-from tests.alerts.outage import wait_for_end
-from tests.cast import NOW, alert, person, price, wine
+from tests.helpers.alerts.digests import SLOT, fell, fenced, make, watcher
+from tests.helpers.alerts.market import sell
+from tests.helpers.alerts.outage import wait_for_end
+from tests.helpers.cast import NOW, alert, person, price, wine
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)

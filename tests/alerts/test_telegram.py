@@ -17,8 +17,8 @@ from django.utils import timezone
 from alerts.deliver.channels import services, telegram
 from alerts.models import Channel
 from security.encryption import unseal
-from tests.alerts.receiver import NAME, answers, breaks_off, receiving
-from tests.cast import person
+from tests.helpers.alerts.receiver import NAME, answers, breaks_off, receiving
+from tests.helpers.cast import person
 from winecellar.accounts.services import set_password
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]

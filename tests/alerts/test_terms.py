@@ -9,8 +9,8 @@ from django.urls import reverse
 from alerts.models import Alert
 from pricing.models import Wine
 from pricing.terms import Basis, Terms
-from tests.alerts.market import ask, emails, page, plain, sell, sell_out, set_rates, shop, subjects
-from tests.cast import described, person, wine
+from tests.helpers.alerts.market import ask, emails, page, plain, sell, sell_out, set_rates, shop, subjects
+from tests.helpers.cast import described, person, wine
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)

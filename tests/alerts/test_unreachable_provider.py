@@ -19,10 +19,10 @@ from jobs.email import transport
 from jobs.models import Breaker, DeadLetter
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.process.worker import drain
-from tests import certificates
-from tests.alerts.outage import mails_to_send, wait_for_end, waiting
-from tests.mailers import use_email_url
-from tests.processes.conftest import wait_until
+from tests.helpers import certificates
+from tests.helpers.alerts.outage import mails_to_send, wait_for_end, waiting
+from tests.helpers.mailers import use_email_url
+from tests.jobs.processes.conftest import wait_until
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 

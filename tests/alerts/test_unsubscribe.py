@@ -19,8 +19,8 @@ from alerts.deliver.email.unsubscribe import (
 )
 from alerts.models import Alert, EmailPreference, Notification
 from jobs.worker.process.worker import drain
-from tests.cast import alert, person, price
-from tests.pages.html import Page
+from tests.helpers.cast import alert, person, price
+from tests.helpers.pages.html import Page
 from winecellar.accounts.personal_data import export
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 import psycopg
 import pytest
 
-from tests import databases
 from tests.benchmarks import server
+from tests.helpers import databases
 from winecellar import embedded_postgres
 
 TEMPLATE = "migrated_for_benchmarks"

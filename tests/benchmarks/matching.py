@@ -160,7 +160,7 @@ def alerts_and_searches(count: int) -> dict[str, Any]:
     from alerts.models import Alert
     from jobs.lib.database import execute
     from jobs.testing import run_pending
-    from tests.searches.shops import SUBSCRIPTIONS, bottle, offer
+    from tests.helpers.searches.shops import SUBSCRIPTIONS, bottle, offer
 
     without_emails = [name for name in SUBSCRIPTIONS if name != "notification-delivery"]
     cpu_seconds = {}

@@ -3,6 +3,6 @@
 from winecellar.settings import *  # noqa: F403
 
 # isort: split
-from tests.jobs.no_tasks import TASKS  # noqa: F401
+from tests.helpers.jobs.no_tasks import TASKS  # noqa: F401
 
 QUEUE_ROUTES = "tests.benchmarks.routes"

@@ -8,10 +8,10 @@ from django.utils import timezone
 from PIL import Image
 
 from pricing.models import Picture, WinePicture
-from tests.cast import described, merchant, price, wine
-from tests.cellars.cast import bottle, cellar
-from tests.cellars.household.cast import browser
-from tests.cellars.my_wines.cast import note, page_of
+from tests.helpers.cast import described, merchant, price, wine
+from tests.helpers.cellars.cast import bottle, cellar
+from tests.helpers.cellars.household.cast import browser
+from tests.helpers.cellars.my_wines.cast import note, page_of
 from winecellar.cellars.models import Bottle
 
 OWNER = "crowded"

@@ -16,7 +16,7 @@ import django
 from PIL import Image
 from playwright.sync_api import Browser, Page, ViewportSize, sync_playwright
 
-from tests import environment, loaded
+from tests.helpers import environment, loaded
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
 django.setup()
@@ -24,16 +24,16 @@ django.setup()
 from pricing.models import Wine  # noqa: E402
 from pricing.pictures.drawing import COLOURS, HEIGHT, WIDTH, draw_bottle  # noqa: E402
 from pricing.templatetags.pictures import bottle_picture  # noqa: E402
+from tests import ROOT  # noqa: E402
 from tests.browser.conftest import CHROMIUM, ZONE  # noqa: E402
 from tests.browser.site import Site, running_site  # noqa: E402
 from tests.browser.test_operations import SIGN_IN  # noqa: E402
 from tests.browser.test_pages import photographs  # noqa: E402
-from tests.processes.conftest import Processes, wait_until  # noqa: E402
+from tests.jobs.processes.conftest import Processes, wait_until  # noqa: E402
 from winecellar.demo.data.catalogue import COLLECTOR  # noqa: E402
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle  # noqa: E402
 from winecellar.web.manifest import ICON_SIZES  # noqa: E402
 
-ROOT = Path(__file__).resolve().parents[2]
 FOLDER, STATIC = ROOT / "docs" / "images", ROOT / "winecellar" / "static"
 ICON_COLOUR = "#7a1f34"
 PHONE, LAPTOP = {"width": 390, "height": 780}, {"width": 1180, "height": 780}

@@ -19,8 +19,8 @@ from urllib.parse import urlsplit
 
 import psycopg
 
-from tests import databases, loaded
-from tests.processes.conftest import Processes, wait_until
+from tests.helpers import databases, loaded
+from tests.jobs.processes.conftest import Processes, wait_until
 from winecellar.demo.traffic import FeedClient
 from winecellar.demo.traffic.client import SentPrice, write_body
 

@@ -28,7 +28,7 @@ def main() -> None:
     from django.test import Client
 
     from pricing.models import Merchant
-    from tests.cast import with_app
+    from tests.helpers.cast import with_app
     from winecellar.accounts.models import User
     from winecellar.demo.incident.broken_release import publish_broken_events
 

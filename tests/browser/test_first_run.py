@@ -13,11 +13,12 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from tests import databases
+from tests import ROOT
 from tests.browser.conftest import WAIT_TIMEOUT, ZONE
 from tests.browser.site import free_port
 from tests.browser.test_pages import faults
-from tests.processes.conftest import ROOT, wait_until
+from tests.helpers import databases
+from tests.jobs.processes.conftest import wait_until
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]

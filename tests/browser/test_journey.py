@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import Visit
 from tests.browser.site import Site
-from tests.processes.conftest import wait_until
+from tests.jobs.processes.conftest import wait_until
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 

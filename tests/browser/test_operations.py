@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 SIGN_IN = """
 from django.test import Client
-from tests.cast import with_app
+from tests.helpers.cast import with_app
 from winecellar.accounts.models import User
 found = User.objects.filter(email="ops@winecellar.example").first()
 client = Client()

@@ -22,10 +22,10 @@ from pricing.following.product_pages.reader import extract_product
 from tests.browser.conftest import Visit
 from tests.browser.pages import DANA, ERRORS, NO_PAGES, PAGES, STRANGER, At
 from tests.browser.site import Site
-from tests.cellars.exports import inventory
-from tests.cellars.photos.cast import as_file
-from tests.pasted_pages import markup
-from tests.processes.conftest import wait_until
+from tests.helpers.cellars.exports import inventory
+from tests.helpers.cellars.photos.cast import as_file
+from tests.helpers.pasted import markup
+from tests.jobs.processes.conftest import wait_until
 from winecellar.accounts import mailboxes
 from winecellar.demo.data.catalogue import COLLECTOR
 from winecellar.demo.label import SAMPLE_LABEL, draw_label

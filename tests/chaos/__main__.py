@@ -60,9 +60,9 @@ def main(chosen: argparse.Namespace) -> int:
             from tests.chaos import scenarios
 
             return scenarios.main(server, folder, chosen)
-        from tests import databases
         from tests.chaos import report
         from tests.chaos.run import Options, Run
+        from tests.helpers import databases
 
         if chosen.tables_of:
             databases.copy(chosen.tables_of, server, DATABASE)

@@ -16,8 +16,8 @@ from django.utils import timezone
 from alerts.models import Alert
 from pricing.feeds import credentials
 from pricing.models import Merchant, Wine
-from tests import cast
 from tests.chaos import bank
+from tests.helpers import cast
 from winecellar.accounts.models import User
 from winecellar.purchases.models import Card, Seller, StockItem
 

@@ -29,7 +29,7 @@ from tests.chaos.fill import HIGHEST, KEYS, LOWEST, MERCHANTS, WINES, SiteData, 
 from tests.chaos.history import History
 from tests.chaos.plan import PoisonDose
 from tests.chaos.routes import COUNTED, MISHANDLE, NAPPED, POISONED
-from tests.publishing import insert_messages
+from tests.helpers.publishing import insert_messages
 
 PRICES = "/feeds/v1/price-changes"
 NOT_NOW = {429, 503}

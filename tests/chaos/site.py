@@ -20,13 +20,13 @@ from pathlib import Path
 
 import psycopg
 
-from tests import loaded
 from tests.chaos import bank
 from tests.chaos.cluster import DATABASE, ChaosCluster
 from tests.chaos.fill import PEOPLE
 from tests.chaos.network import Network
 from tests.chaos.routes import COMMON, steady_subscriptions
 from tests.chaos.steady import STEADY_WORKERS
+from tests.helpers import loaded
 from winecellar.demo.runner import startup
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript

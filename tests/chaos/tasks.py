@@ -15,7 +15,7 @@ from django.db import Error, connection
 
 from jobs.tasks import task_options
 from tests.chaos.steady import LIMITED, TASK_ERRORS
-from tests.jobs.tasks.examples import task
+from tests.helpers.jobs.tasks.examples import task
 
 LEAK_MEGABYTES = 30
 _leaked: list[bytes] = []

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
-from tests import databases
 from tests.chaos import control
 from tests.chaos.plan import FAULT_INTERVALS, POISON, QUICK_FAULTS, QUICK_POISON
+from tests.helpers import databases
 from winecellar.embedded_postgres import ROOT
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]

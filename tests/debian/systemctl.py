@@ -2,7 +2,7 @@
 """Stands in for systemctl where no systemd runs. Starts what a unit says, as its user and with its environment.
 
 Knows only what the units of docs/hosting/server.md use, and none of systemd's restrictions. systemd itself checks
-those in tests/deployment/test_units.py.
+those in tests/winecellar/deployment/test_units.py.
 """
 
 import os

@@ -18,7 +18,7 @@ from tempfile import mkdtemp
 
 import pytest
 
-from tests.processes.conftest import children, wait_until
+from tests.jobs.processes.conftest import children, wait_until
 from tests.released import PREVIOUS_RELEASE
 from winecellar.embedded_postgres import ROOT, data_folder
 

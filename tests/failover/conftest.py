@@ -1,3 +1,3 @@
-from tests.processes.conftest import processes
+from tests.jobs.processes.conftest import processes
 
 __all__ = ["processes"]

@@ -18,7 +18,7 @@ from django.test import Client
 from django.utils import timezone
 
 from pricing.feeds.credentials import create_key
-from tests.cast import alert, merchant, wine
+from tests.helpers.cast import alert, merchant, wine
 
 WINES = 5
 FIRST = datetime(2026, 3, 14, 9, 0, tzinfo=UTC)

@@ -10,8 +10,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from tests import ROOT
 from tests.hosts.network import DATABASE_ADDRESS, Network
-from tests.processes.conftest import ROOT, children, is_running, wait_until
+from tests.jobs.processes.conftest import children, is_running, wait_until
 
 EXAMPLE = ROOT / "deploy" / "patroni"
 PACKAGES = "postgresql patroni etcd-server python3-etcd openssl"

@@ -11,10 +11,10 @@ from urllib.parse import quote
 
 import psycopg
 
-from tests import databases
 from tests.chaos.cluster import ChaosCluster, cluster
-from tests.processes.conftest import wait_until
-from tests.replicas.standby import AT_LEAST_THE_PRIMARYS, Standby
+from tests.helpers import databases
+from tests.helpers.replicas.standby import AT_LEAST_THE_PRIMARYS, Standby
+from tests.jobs.processes.conftest import wait_until
 
 DATABASE = "sandbox"
 NAME = "standby"

@@ -1,5 +1,5 @@
 """Settings for workers that lose their primary: short leases, and the subscription of routes.py."""
 
-from tests.jobs.process_settings import *  # noqa: F403
+from tests.helpers.jobs.process_settings import *  # noqa: F403
 
 QUEUE_ROUTES = "tests.failover.routes"

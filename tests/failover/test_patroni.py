@@ -17,9 +17,10 @@ from typing import Any
 import psycopg
 import pytest
 
+from tests import ROOT
 from tests.failover.nodes import EXAMPLE, SITE, Nodes, address_of, why_nodes_cannot_run
 from tests.hosts.network import Network, NotPermittedError
-from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, wait_until
+from tests.jobs.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 
 pytestmark = pytest.mark.slow
 

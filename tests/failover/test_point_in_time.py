@@ -19,10 +19,10 @@ from typing import Any
 import psycopg
 import pytest
 
-from tests import databases, loaded
 from tests.chaos.cluster import DATABASE, ChaosCluster, cluster
 from tests.failover.feed import WINES
-from tests.processes.conftest import wait_until
+from tests.helpers import databases, loaded
+from tests.jobs.processes.conftest import wait_until
 from winecellar.embedded_postgres import ROOT, _server_user
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.processes.cluster import Sandbox
-from tests.processes.conftest import Processes, wait_until
+from tests.helpers.processes.cluster import Sandbox
+from tests.jobs.processes.conftest import Processes, wait_until
 from winecellar.embedded_postgres import Cluster
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]

@@ -27,7 +27,7 @@ from django.db.backends.base.base import BaseDatabaseWrapper
 from django.test import override_settings
 
 from tests.faults.rows import SavedRows
-from tests.soak import choose
+from tests.helpers.soak import choose
 
 CRASHED, FINISHED, FAILED, LOST = 137, 0, 3, 4
 WAYS = ("before", "after", "reply lost")

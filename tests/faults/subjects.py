@@ -84,19 +84,19 @@ from pricing.models import (
 )
 from pricing.offers.services import record_observations
 from pricing.pictures.scheduled_jobs import fetch_command
-from tests.alerts.digests import fell, make, watcher
-from tests.alerts.market import set_rates
-from tests.cast import NOW, alert, merchant, person, price, wine, with_app
-from tests.catalogues.importing import csv, received, row, shelf, taken
-from tests.cellars.cast import cellar
-from tests.families.shops import families, sell
+from tests.helpers.alerts.digests import fell, make, watcher
+from tests.helpers.alerts.market import set_rates
+from tests.helpers.cast import NOW, alert, merchant, person, price, wine, with_app
+from tests.helpers.catalogues.importing import csv, received, row, shelf, taken
+from tests.helpers.cellars.cast import cellar
+from tests.helpers.families.shops import families, sell
+from tests.helpers.pasted import user as pages_user
+from tests.helpers.pricing.observed import seen
+from tests.helpers.searches import shops
+from tests.helpers.sources.following import SUBSCRIPTIONS, follow
 from tests.jobs.dead_letters.conftest import make_dead_letter
-from tests.pasted_pages import user as pages_user
-from tests.pricing.observed import seen
+from tests.pricing.following.sources.conftest import cuvees
 from tests.pricing.test_listings import VAGUE, ask, take
-from tests.searches import shops
-from tests.sources.conftest import cuvees
-from tests.sources.following import SUBSCRIPTIONS, follow
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import ComposedEmail
 from winecellar.accounts.models import AccountMail, User

@@ -27,11 +27,11 @@ from pricing.feeds.credentials import create_key
 from pricing.models import Offer, PriceHistory
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests.cast import NOW, alert, merchant, price, wine
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
-from tests.mailers import use_email_backend
-from tests.soak import SOAK
+from tests.helpers.cast import NOW, alert, merchant, price, wine
+from tests.helpers.mailers import use_email_backend
+from tests.helpers.soak import SOAK
 
 pytestmark = [
     pytest.mark.sampled,

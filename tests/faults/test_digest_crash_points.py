@@ -6,8 +6,8 @@ import pytest
 
 from alerts.models import Digest
 from jobs.models import LoggedMessage
-from tests.alerts.digests import fell, make, watcher
 from tests.faults.crash import Points, sweep
+from tests.helpers.alerts.digests import fell, make, watcher
 
 pytestmark = [
     pytest.mark.sampled,

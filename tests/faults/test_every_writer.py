@@ -21,13 +21,13 @@ from jobs.models import AuditEntry
 from jobs.subscriptions import load_routes
 from jobs.worker.external import thread_runner
 from pricing.catalogues import importer
-from tests.alerts.receiver import receiving
-from tests.catalogues.test_import_crash import OneAfterTheOther
 from tests.faults import mail_server, subjects
 from tests.faults.crash import Points, sweep
 from tests.faults.rows import SavedRows
 from tests.faults.subjects import NEW_KEY, SUBJECTS, Subject
-from tests.mailers import use_email_backend
+from tests.helpers.alerts.receiver import receiving
+from tests.helpers.mailers import use_email_backend
+from tests.pricing.catalogues.test_import_crash import OneAfterTheOther
 from winecellar.demo.stubs.shops import LocalShop
 
 pytestmark = [
@@ -49,11 +49,11 @@ EXEMPT = {
     "command doctor": "only reads",
     "command journey": "only reads",
     "command prometheus_rules": "only reads",
-    "command migrate": "Django's, each migration in its transaction; with a limit for locks (tests/deployment)",
+    "command migrate": "Django's, each migration in its transaction; with a limit for locks (test_migrate.py)",
     "command makemigrations": "writes files only",
     "command dumpdata": "only reads",
-    "command loaddata": "Django's, in one transaction (tests/deployment/test_dumpdata.py)",
-    "command make_roles": "says all of it each time, in one transaction (tests/deployment/test_roles.py)",
+    "command loaddata": "Django's, in one transaction (tests/winecellar/deployment/test_dumpdata.py)",
+    "command make_roles": "says all of it each time, in one transaction (tests/winecellar/deployment/test_roles.py)",
     "command list_feed_keys": "only reads",
     "command list_signing_secrets": "only reads",
     "command connect_telegram": "writes nothing here, and tells Telegram the same each time",
@@ -62,10 +62,10 @@ EXEMPT = {
     "command runserver": "writes what its pages write",
     "command sendtestemail": "Django's; stores at most its email, for the mailbox page",
     "command backup": "only reads",
-    "command restore": "replaces the whole database in one transaction (tests/deployment/test_restore.py)",
-    "command check_orders": "one transaction; run again it holds the same orders (tests/purchases/test_restores.py)",
+    "command restore": "replaces the whole database in one transaction (tests/winecellar/deployment/test_restore.py)",
+    "command check_orders": "one transaction; run again it holds the same orders (purchases/test_restores.py)",
     "command check_backup": "writes only to a temporary database",
-    "command load_demo_catalogue": "refused in production; run again it adds what is missing (tests/demo)",
+    "command load_demo_catalogue": "refused in production; run again it adds what is missing (tests/winecellar/demo)",
 }
 
 

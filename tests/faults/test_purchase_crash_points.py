@@ -25,11 +25,11 @@ from jobs.worker.process.worker import drain
 from pricing.listings.services import record_prices
 from pricing.models import Offer
 from pricing.names.listed import ListedPrice, read_listing
-from tests import cast
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
-from tests.mailers import use_email_backend
-from tests.purchases.cast import (
+from tests.helpers import cast
+from tests.helpers.mailers import use_email_backend
+from tests.helpers.purchases.cast import (
     at_once,
     buy,
     buyer,
@@ -43,9 +43,9 @@ from tests.purchases.cast import (
     work,
     work_until_taken,
 )
-from tests.purchases.conftest import provider as provider  # noqa: PLC0414  (a fixture)
-from tests.purchases.test_webhooks import send
-from tests.soak import choose
+from tests.helpers.soak import choose
+from tests.winecellar.purchases.conftest import provider as provider  # noqa: PLC0414  (a fixture)
+from tests.winecellar.purchases.test_webhooks import send
 from winecellar.cellars.models import Bottle
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.payments_bank import Bank, PaymentError

@@ -14,11 +14,11 @@ from alerts.saved_search import SavedSearch
 from jobs.testing import run_job
 from pricing.following.handler import check_any
 from pricing.models import AnyOffer, FetchHost, Listing, PriceSource
-from tests import soak
-from tests.alerts.reference import ExpectedAlert, OfferChange, Reference
-from tests.alerts.simulation import SiteClock, create_real_alert, read_offers, take_emails
-from tests.sources.conftest import open_shop
-from tests.sources.following import follow
+from tests.helpers import soak
+from tests.helpers.alerts.reference import ExpectedAlert, OfferChange, Reference
+from tests.helpers.alerts.simulation import SiteClock, create_real_alert, read_offers, take_emails
+from tests.helpers.sources.following import follow
+from tests.pricing.following.sources.conftest import open_shop
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 

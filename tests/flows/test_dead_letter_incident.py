@@ -21,7 +21,7 @@ from jobs.testing import run_pending
 from pricing.models import Offer, PriceHistory, Wine
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests.cast import alert, merchant
+from tests.helpers.cast import alert, merchant
 from winecellar.demo.incident.broken_release import MESSAGES, publish_broken_events
 
 pytestmark = [

@@ -31,18 +31,18 @@ from pricing.feeds import arrivals
 from pricing.models import PriceSource
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests import cast, soak
-from tests.catalogues.conftest import _leave_no_stage  # noqa: F401
-from tests.catalogues.importing import csv, row, taken
-from tests.catalogues.test_changing_columns import BRANDS, imported_by_older_release
-from tests.deployment.test_disks import disk
 from tests.flows.watched_site import DAY, HOUR, MINUTE, STEP, site
-from tests.pricing.observed import load_rates
-from tests.purchases import cast as purchases
-from tests.purchases import test_payouts, test_restores, test_webhooks
-from tests.purchases.conftest import provider
-from tests.purchases.test_admin import unclear
-from tests.purchases.test_shipping import paid
+from tests.helpers import cast, soak
+from tests.helpers.catalogues.importing import csv, row, taken
+from tests.helpers.pricing.observed import load_rates
+from tests.helpers.purchases import cast as purchases
+from tests.pricing.catalogues.conftest import _leave_no_stage  # noqa: F401
+from tests.pricing.catalogues.test_changing_columns import BRANDS, imported_by_older_release
+from tests.winecellar.deployment.test_disks import disk
+from tests.winecellar.purchases import test_payouts, test_restores, test_webhooks
+from tests.winecellar.purchases.conftest import provider
+from tests.winecellar.purchases.test_admin import unclear
+from tests.winecellar.purchases.test_shipping import paid
 from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.deployment.disk.alarms import record_samples
 

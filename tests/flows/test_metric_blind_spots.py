@@ -21,7 +21,7 @@ from jobs.incidents.snapshot import MetricsSnapshot
 from jobs.metrics import reporter
 from jobs.metrics.calculations import GROWING
 from jobs.testing import run_pending
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import queue_db, send
 from tests.jobs.metrics.conftest import counting, pass_time
 

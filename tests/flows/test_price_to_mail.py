@@ -14,7 +14,7 @@ from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.testing import run_pending
 from pricing.feeds.credentials import create_key
 from pricing.models import Offer, PriceHistory
-from tests.cast import alert, merchant, person, wine
+from tests.helpers.cast import alert, merchant, person, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

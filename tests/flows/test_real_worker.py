@@ -4,9 +4,9 @@ import pytest
 
 from alerts.models import Notification
 from jobs.models import Delivery
-from tests.cast import alert, wine
 from tests.flows.test_price_to_mail import Shop
-from tests.processes.conftest import processes, wait_until
+from tests.helpers.cast import alert, wine
+from tests.jobs.processes.conftest import processes, wait_until
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 

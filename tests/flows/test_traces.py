@@ -14,9 +14,9 @@ from jobs.models import LoggedMessage
 from jobs.testing import run_pending
 from pricing.models import HeldPrice
 from pricing.offers import release_held_prices
-from tests.cast import alert, wine
 from tests.flows.test_price_to_mail import Shop
-from tests.tracing import format_traceparent, links, record_spans
+from tests.helpers.cast import alert, wine
+from tests.helpers.tracing import format_traceparent, links, record_spans
 
 pytestmark = pytest.mark.django_db(transaction=True)
 THEIRS = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"

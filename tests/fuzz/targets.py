@@ -33,13 +33,13 @@ from pricing.names.products import is_wine
 from pricing.names.wine_names import read_wine
 from pricing.pictures.convert import FORMATS, UnusablePictureError, convert
 from pricing.tables.limits import UnreadableFileError
-from tests.catalogues.reading import take, workbook
-from tests.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, PURCHASE, browser, tabs
-from tests.cellars.exports import read as read_cellar
-from tests.feeds.shops import shopify_product, shopify_variant, woo_product
 from tests.fuzz.mutate import gzipped, zipped
-from tests.pictures.shop import bottle_photo
-from tests.sources.sitemap_shops import index, urlset
+from tests.helpers.catalogues.reading import take, workbook
+from tests.helpers.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, PURCHASE, browser, tabs
+from tests.helpers.cellars.exports import read as read_cellar
+from tests.helpers.feeds.shops import shopify_product, shopify_variant, woo_product
+from tests.helpers.pictures.shop import bottle_photo
+from tests.helpers.sources.sitemap_shops import index, urlset
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.label_words import LabelWords

@@ -7,7 +7,7 @@ import pytest
 from tests.fuzz import run
 from tests.fuzz.run import FoundError, feed, fuzz
 from tests.fuzz.targets import TARGETS, Target
-from tests.soak import SOAK
+from tests.helpers.soak import SOAK
 
 # Always the same inputs, so that no run fails by chance. `make fuzz` looks for new ones.
 SEED = int(os.environ.get("FUZZ_SEED", "2026"))

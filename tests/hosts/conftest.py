@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from tests.helpers.processes.cluster import Sandbox
 from tests.hosts.network import DATABASE_ADDRESS, NETWORK, Network, NotPermittedError
-from tests.processes.cluster import Sandbox
-from tests.processes.conftest import processes
+from tests.jobs.processes.conftest import processes
 from winecellar.embedded_postgres import Cluster
 
 __all__ = ["processes"]

@@ -8,9 +8,9 @@ import psycopg
 import pytest
 
 from jobs.messages import NewMessage
+from tests.helpers.processes.cluster import Sandbox
+from tests.helpers.publishing import insert_messages
 from tests.hosts.pgoutput import InsertedRow, read
-from tests.processes.cluster import Sandbox
-from tests.publishing import insert_messages
 from winecellar.embedded_postgres import ROOT
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]

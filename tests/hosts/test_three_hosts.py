@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from jobs.messages import NewMessage
+from tests.helpers.processes.cluster import Sandbox
+from tests.helpers.publishing import insert_messages
 from tests.hosts.network import DATABASE_ADDRESS, Network
-from tests.processes.cluster import Sandbox
-from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
-from tests.publishing import insert_messages
+from tests.jobs.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 EVENTS, KEYS = 400, 24

@@ -12,15 +12,15 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
-from tests.jobs import no_tasks, routes
+from tests.helpers.jobs import no_tasks, routes
 from winecellar.cellars.photos import tasks  # noqa: F401  (`@task` needs its backend, which some tests take away)
 from winecellar.config.task_backends import site_backends
 
 
 @pytest.fixture
 def queue_db(transactional_db: None, settings: Any) -> Iterator[None]:
-    """A database whose subscriptions are those of tests/jobs/routes.py and no others."""
-    settings.QUEUE_ROUTES, settings.TASKS = "tests.jobs.routes", no_tasks.TASKS
+    """A database whose subscriptions are those of tests/helpers/jobs/routes.py and no others."""
+    settings.QUEUE_ROUTES, settings.TASKS = "tests.helpers.jobs.routes", no_tasks.TASKS
     settings.RETRY_BACKOFF_BASE = timedelta(hours=10)  # no retry comes due within a test by itself
     load_routes.cache_clear()
     with connection.cursor() as cursor:

@@ -25,9 +25,9 @@ from jobs.worker import failures
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.consumers import make_consumer, turn
+from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects, rows
-from tests.jobs.consumers import make_consumer, turn
-from tests.jobs.sessions import Open, elsewhere
 
 SWITCHES = ["hashjoin", "mergejoin", "nestloop", "material", "indexscan", "bitmapscan", "hashagg", "sort", "seqscan"]
 

@@ -6,7 +6,7 @@ from pathlib import Path
 from django.contrib.staticfiles import finders
 from django.template import Context, Template
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
 
 
 def test_breadcrumbs_use_the_element_that_the_admin_has_styles_for() -> None:

@@ -24,7 +24,7 @@ from jobs.subscriptions import load_routes
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.process.groups import groups
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, rows
 
 

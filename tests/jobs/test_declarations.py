@@ -10,7 +10,7 @@ from jobs import conf, hooks, scheduled_jobs, testing
 from jobs.dead_letters.redrive import RUN_REDRIVE
 from jobs.scheduler.job import Job, declared_jobs, load_schedule
 from jobs.subscriptions import External, Route, declared_routes
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from jobs.worker.consumers import Host, Mode
 from jobs.worker.external.consumer import ExternalConsumer
 from jobs.worker.process.groups import groups
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 
 

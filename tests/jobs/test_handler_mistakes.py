@@ -15,9 +15,9 @@ from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
 from jobs.worker.external.effects import Effect
 from jobs.worker.external.executor import _is_to_blame
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
+from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.sessions import Open, elsewhere
 
 TYPES = {"loose": "do_loosely", "outside": "do_outside"}
 BOTH = pytest.mark.parametrize("name", TYPES)

@@ -12,7 +12,7 @@ import requests
 from jobs.lib.deadline import Deadline
 from jobs.lib.http.client import LateAnswerError, NoAnswerError, TlsError, TooLongError, request
 from jobs.lib.http.sessions import limit_session
-from tests.alerts.receiver import answers, breaks_off, drips, receiving, resolve_to
+from tests.helpers.alerts.receiver import answers, breaks_off, drips, receiving, resolve_to
 
 
 def sends(data):

@@ -7,15 +7,13 @@ import sys
 import textwrap
 from collections.abc import Iterator
 from functools import partial
-from pathlib import Path
 
 import pytest
 from django.db import OperationalError
 
 from jobs.lib.database import Recovery
 from jobs.processes import loops
-
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
 
 
 @pytest.fixture

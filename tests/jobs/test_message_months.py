@@ -14,7 +14,7 @@ from jobs import scheduled_jobs
 from jobs.queue import months
 from jobs.worker.process.worker import drain
 from tests.jobs.conftest import effects, rows
-from tests.processes.conftest import database_url
+from tests.jobs.processes.conftest import database_url
 
 
 def table(month: datetime) -> str:

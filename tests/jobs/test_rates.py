@@ -14,7 +14,7 @@ from jobs.queue import rates
 from jobs.subscriptions import load_routes
 from jobs.worker.external.consumer import ExternalConsumer
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.test_external import consumer, step
 

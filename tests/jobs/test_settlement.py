@@ -15,9 +15,9 @@ from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
 from jobs.outbox import Write, publish, publish_with
 from jobs.queue import Partition, batches
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.processes.conftest import database_url, wait_until
+from tests.jobs.processes.conftest import database_url, wait_until
 
 
 def fail_on(event_ids: Sequence[str], error: Exception) -> None:

@@ -1,4 +1,4 @@
-"""What keeps a process from being forked. tests/processes/test_inheritance.py starts real ones."""
+"""What keeps a process from being forked. tests/jobs/processes/test_inheritance.py starts real ones."""
 
 import os
 import socket

@@ -6,10 +6,10 @@ from jobs.lib.database import execute
 from jobs.models import Delivery, Subscription
 from jobs.queue import starting_marks
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.consumers import make_consumer, partition
+from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects
-from tests.jobs.consumers import make_consumer, partition
-from tests.jobs.sessions import Open, elsewhere
-from tests.processes.conftest import wait_until
+from tests.jobs.processes.conftest import wait_until
 
 
 @pytest.fixture

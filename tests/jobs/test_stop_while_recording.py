@@ -14,9 +14,9 @@ from jobs.worker.consumers import Host, Mode
 from jobs.worker.process.groups import groups
 from jobs.worker.process.worker import drain
 from jobs.worker.watchdog import Activity
-from tests.jobs import routes
+from tests.helpers.jobs import routes
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.jobs.conftest import effects
-from tests.time_limits import WAIT_TIMEOUT
 
 
 def wait_for_the_database():

@@ -20,7 +20,7 @@ from jobs.models import DeadLetter, Delivery, JobRun, ProcessedMessage, Subscrip
 from jobs.outbox import publish
 from jobs.scheduler.job import load_schedule
 from jobs.testing import published, run_job, run_pending
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects
 
 

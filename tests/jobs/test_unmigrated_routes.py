@@ -11,7 +11,7 @@ from jobs.apps import sync_after_migrate
 from jobs.models import Subscription
 from jobs.queue import declared
 from jobs.subscriptions import load_routes
-from tests.jobs.tasks import examples
+from tests.helpers.jobs.tasks import examples
 
 pytestmark = pytest.mark.slow
 
@@ -68,6 +68,6 @@ def test_publishing_imports_no_handlers(send, monkeypatch):
     load_routes.cache_clear()
     declared.warn_of_missed_routes.cache_clear()
     with monkeypatch.context() as patch:
-        patch.delitem(sys.modules, "tests.jobs.routes")
+        patch.delitem(sys.modules, "tests.helpers.jobs.routes")
         send("a")
-        assert "tests.jobs.routes" not in sys.modules
+        assert "tests.helpers.jobs.routes" not in sys.modules

@@ -20,8 +20,9 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.queue import notifications, ready
 from jobs.queue.declared import ensure_subscriptions
-from tests.processes.conftest import ROOT, database_url
-from tests.time_limits import WAIT_TIMEOUT
+from tests import ROOT
+from tests.helpers.time_limits import WAIT_TIMEOUT
+from tests.jobs.processes.conftest import database_url
 
 
 @pytest.fixture

@@ -9,7 +9,8 @@ from pathlib import Path
 import django
 import pytest
 
-from tests.standalone.project import ROOT, Project, new_project
+from tests import ROOT
+from tests.jobs.standalone.project import Project, new_project
 
 pytestmark = pytest.mark.slow
 

@@ -19,13 +19,13 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from tests import ROOT
 from tests.repo.files import project_files
 from winecellar import embedded_postgres
 from winecellar.demo.runner import startup
 
 pytestmark = pytest.mark.slow
 
-ROOT = Path(__file__).resolve().parents[2]
 SOURCES = ["alerts", "jobs", "pricing", "security", "winecellar"]
 LIBRARIES = Path(sysconfig.get_path("purelib"))
 # What the extras install, as paths in LIBRARIES.

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests import audit, pins
+from tests.tools import audit, pins
 
 pytestmark = pytest.mark.slow
 

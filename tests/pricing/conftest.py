@@ -3,8 +3,8 @@
 import pytest
 
 from pricing.models import Merchant, Wine
-from tests import cast
-from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
+from tests.helpers import cast
+from tests.helpers.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
 
 @pytest.fixture

@@ -11,9 +11,9 @@ from jobs.admin.base import change_url
 from pricing.feeds import authentication, credentials
 from pricing.feeds.errors import FeedError
 from pricing.models import FeedKey, HeldPrice, Merchant, Offer, PriceHistory, Wine
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import make_offer, published
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import make_offer, published
 
 pytestmark = pytest.mark.django_db(transaction=True)
 KEY = re.compile(r"wck_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")

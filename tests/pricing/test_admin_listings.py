@@ -9,8 +9,8 @@ from pricing.listings import services
 from pricing.listings.services import KeptReason
 from pricing.models import Listing, Offer, Wine
 from pricing.price_rules import PriceVerdict
-from tests import cast
-from tests.pricing.observed import published
+from tests.helpers import cast
+from tests.helpers.pricing.observed import published
 from tests.pricing.test_admin import act, changelist, staff
 from tests.pricing.test_listings import VAGUE, ask, index_wines, take
 

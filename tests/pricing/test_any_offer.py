@@ -15,9 +15,9 @@ from pricing.models import AnyOffer, CatalogueFile, Offer, PriceSource, SpecialO
 from pricing.names.listed import observe
 from pricing.offers.services import record_observations
 from pricing.offers.store import ALL_OFFERS
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import make_offer
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import make_offer
 
 pytestmark = pytest.mark.django_db
 

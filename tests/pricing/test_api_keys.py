@@ -14,10 +14,10 @@ from django.utils import timezone
 from pricing.feeds import authentication, credentials
 from pricing.feeds.errors import FeedError
 from pricing.models import FeedKey
-from tests import cast
-from tests.cast import NOW
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.pricing.test_order import until, waiting_for_a_lock
-from tests.time_limits import WAIT_TIMEOUT
 
 pytestmark = pytest.mark.django_db
 DAY = timedelta(days=1)

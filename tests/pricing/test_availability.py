@@ -15,11 +15,11 @@ from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceVerdict
 from pricing.shopper import Shopper
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import make_offer, published, seen
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import make_offer, published, seen
+from tests.helpers.queries import count_queries
 from tests.pricing.test_listings import GOOD, VAGUE, ask, settle, take
-from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)

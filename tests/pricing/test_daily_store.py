@@ -15,8 +15,8 @@ from pricing.history import daily_store
 from pricing.history.chart import lowest_step
 from pricing.models import DailyPrice
 from pricing.offers import services as offers_services
-from tests.cast import NOW, merchant, price, wine
-from tests.pricing.observed import received
+from tests.helpers.cast import NOW, merchant, price, wine
+from tests.helpers.pricing.observed import received
 
 pytestmark = pytest.mark.django_db(transaction=True)
 DAY = 24 * 60

@@ -7,7 +7,7 @@ import pytest
 from jobs.errors import PermanentError
 from jobs.messages import dumps
 from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED, PriceChanged
-from tests.pricing.observed import received
+from tests.helpers.pricing.observed import received
 
 EVENT = PriceChanged(
     event_id="evt_9f31",

@@ -15,10 +15,10 @@ from pricing.money.reference_rates import reference_rates
 from pricing.offers import release_held_prices
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation, PriceVerdict
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import as_an_older_release, load_rates, published, seen
-from tests.queries import count_queries
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import as_an_older_release, load_rates, published, seen
+from tests.helpers.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 DAY = timedelta(days=1)

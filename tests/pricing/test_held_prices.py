@@ -7,8 +7,8 @@ from pricing.models import HeldPrice, Offer
 from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceVerdict
-from tests.cast import NOW
-from tests.pricing.observed import make_offer, published, seen
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import make_offer, published, seen
 
 pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)

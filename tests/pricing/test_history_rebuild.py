@@ -16,8 +16,8 @@ from pricing.history import rebuilding
 from pricing.models import Availability, PriceHistory
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
-from tests.cast import NOW, merchant, price, wine
-from tests.pricing.observed import seen
+from tests.helpers.cast import NOW, merchant, price, wine
+from tests.helpers.pricing.observed import seen
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

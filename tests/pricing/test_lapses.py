@@ -19,8 +19,8 @@ from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import AnyOffer, Merchant, PriceSource, ShopRhythm
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
-from tests.cast import alert, merchant, person, wine
-from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
+from tests.helpers.cast import alert, merchant, person, wine
+from tests.helpers.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
 pytestmark = pytest.mark.django_db
 DAY, WEEK = timedelta(days=1), timedelta(days=7)

@@ -11,8 +11,8 @@ from pricing.feeds import credentials
 from pricing.listings import services as listings_services
 from pricing.models import Listing, Offer
 from pricing.names.listed import ListedPrice, read_listing
-from tests.cast import NOW
-from tests.feeds.shops import SECRET, send, shopify_product, woo_product
+from tests.helpers.cast import NOW
+from tests.helpers.feeds.shops import SECRET, send, shopify_product, woo_product
 
 PAGE, IMAGE = "https://shop.example/montrose?vintage=2016", "https://cdn.shop.example/montrose.jpg"
 

@@ -15,9 +15,9 @@ from pricing.listings.wines import describe
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.price_rules import PriceVerdict
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import published
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import published
 
 pytestmark = pytest.mark.django_db(transaction=True)
 GOOD, VAGUE = "Ch. Montrose 2016 75cl", "Montrose Selection 2016 75cl"

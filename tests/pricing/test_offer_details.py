@@ -11,7 +11,7 @@ from pricing.offers.release_held_prices import release
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests.cast import NOW
+from tests.helpers.cast import NOW
 
 pytestmark = pytest.mark.django_db
 each_field = pytest.mark.parametrize("name", OFFER_DETAILS)

@@ -6,8 +6,8 @@ import pytest
 
 from pricing import price_rules
 from pricing.price_rules import OfferState, PriceVerdict
-from tests.cast import NOW
-from tests.pricing.observed import seen
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import seen
 
 MINUTE = timedelta(minutes=1)
 FACTOR = Decimal(10)

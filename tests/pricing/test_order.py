@@ -11,10 +11,10 @@ from django.db import connection, transaction
 
 from pricing.models import Offer
 from pricing.offers.services import record_observations
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import published, seen
-from tests.time_limits import WAIT_TIMEOUT
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import published, seen
+from tests.helpers.time_limits import WAIT_TIMEOUT
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

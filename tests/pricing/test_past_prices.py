@@ -10,9 +10,9 @@ from pricing.history.past_prices import USUAL_PERIOD
 from pricing.history.recent_prices import load_histories
 from pricing.models import Availability
 from pricing.offers.services import withdraw_offers
-from tests.alerts.market import moment, sell, shop
-from tests.cast import wine
-from tests.pricing.pasts import LAPSED, NOW, SOLD_OUT, offer_with, past_of
+from tests.helpers.alerts.market import moment, sell, shop
+from tests.helpers.cast import wine
+from tests.helpers.pricing.pasts import LAPSED, NOW, SOLD_OUT, offer_with, past_of
 
 
 @pytest.mark.parametrize(

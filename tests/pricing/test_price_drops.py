@@ -11,8 +11,8 @@ from pricing.history import price_drops, reduction_store, removing
 from pricing.models import Merchant, Offer, PriceHistory, Reduction, Wine
 from pricing.search.news import list_news
 from pricing.shopper import Shopper
-from tests.cast import merchant, wine
-from tests.pages.cellar import arrived, asked, came_back, days_ago, left, offered, project, refresh_price_drops
+from tests.helpers.cast import merchant, wine
+from tests.helpers.pages.cellar import arrived, asked, came_back, days_ago, left, offered, project, refresh_price_drops
 from winecellar.schedule import SCHEDULE
 
 pytestmark = pytest.mark.django_db

@@ -10,10 +10,10 @@ from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED
 from pricing.models import HeldPrice, Offer
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceVerdict
-from tests import cast
-from tests.cast import NOW
-from tests.pricing.observed import make_offer, published, seen
-from tests.queries import count_queries
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.observed import make_offer, published, seen
+from tests.helpers.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)

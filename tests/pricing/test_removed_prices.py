@@ -9,7 +9,7 @@ from django.core.management import CommandError, call_command
 from jobs.testing import run_pending
 from pricing.history.daily_store import all_days
 from pricing.models import PriceHistory
-from tests.cast import NOW, price, wine
+from tests.helpers.cast import NOW, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

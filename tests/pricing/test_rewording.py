@@ -12,7 +12,7 @@ from pricing.names.listed import read_listing
 from pricing.names.matching import FoundWine
 from pricing.names.rewording import is_still_same_wine
 from pricing.names.vocabulary import read_terms
-from tests.cast import NOW
+from tests.helpers.cast import NOW
 from tests.pricing.test_matching import product, wine
 
 WORDS = st.sampled_from([name for name, _ in read_terms()]) | st.sampled_from(["Orvane", "Petit", "Le", "de", "7", "Y"])

@@ -20,8 +20,8 @@ from pricing.search import index as search_index
 from pricing.search import keywords, spelling
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE
 from pricing.search.query import Query, find
-from tests.cast import NOW, described, merchant, price, wine, with_app
-from tests.pricing.observed import received
+from tests.helpers.cast import NOW, described, merchant, price, wine, with_app
+from tests.helpers.pricing.observed import received
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)

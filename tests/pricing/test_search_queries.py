@@ -12,8 +12,8 @@ from pricing.search.pages import BY_PRICE
 from pricing.search.price_limits import find_price_limit
 from pricing.search.query import Query, find
 from pricing.shopper import Shopper
-from tests.cast import merchant, wine
-from tests.pricing.observed import load_rates, make_offer
+from tests.helpers.cast import merchant, wine
+from tests.helpers.pricing.observed import load_rates, make_offer
 
 pytestmark = pytest.mark.django_db
 CHAMPAGNE = {"colour": "sparkling", "region": "Champagne", "vintage": None}

@@ -17,8 +17,8 @@ from jobs.lib.webhook_signatures import Signed
 from pricing.feeds import authentication, credentials
 from pricing.models import SigningSecret
 from security import encryption
-from tests import cast
-from tests.cast import NOW
+from tests.helpers import cast
+from tests.helpers.cast import NOW
 from tests.pricing.test_admin import act, changelist, staff
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -7,7 +7,7 @@ import pytest
 from jobs.incidents.rules import Downtimes
 from pricing.stockists import Stockist, Trouble
 from pricing.times import WEEK
-from tests.cast import NOW
+from tests.helpers.cast import NOW
 
 
 @pytest.mark.parametrize(

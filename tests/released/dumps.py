@@ -8,7 +8,7 @@ from functools import cache
 
 from django.db import connection
 
-from tests.feeds.server import database_url
+from tests.helpers.feeds.server import database_url
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
 

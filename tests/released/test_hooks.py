@@ -11,7 +11,7 @@ from django.utils import timezone
 from jobs.dead_letters.selectors import load_details
 from jobs.messages import NewMessage
 from jobs.outbox import publish
-from tests import cast
+from tests.helpers import cast
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.released import RELEASES
 from tests.released.test_interface import load_project, uses_old_names

@@ -67,7 +67,7 @@ def test_each_released_app_has_its_admin_page(release: str) -> None:
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_released_settings_exist(release: str, settings: Any) -> None:
-    """With MAILERS, Django hides its EMAIL_… settings. tests/deployment/test_own_settings.py sets and reads those."""
+    """With MAILERS, Django hides its EMAIL_… settings. test_own_settings.py sets and reads those."""
     hidden = set(mailers.OLD_SETTINGS) if mailers.HAS_MAILERS else set()
     missing = {name for name in released(release, "setting") if not hasattr(settings, name)}
     assert missing <= hidden

@@ -5,7 +5,7 @@ Emails have a runbook's address in the admin. The alarm webhook and the rules fo
 
 import pytest
 
-from tests import cast
+from tests.helpers import cast
 from tests.released import HERE
 
 pytestmark = pytest.mark.promise

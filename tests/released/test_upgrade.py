@@ -54,9 +54,9 @@ from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
-from tests import databases
 from tests.alerts.test_apprise_services import answer_with
-from tests.cast import described
+from tests.helpers import databases
+from tests.helpers.cast import described
 from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH

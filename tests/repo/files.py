@@ -5,7 +5,7 @@ from fnmatch import fnmatch
 from functools import cache
 from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from tests import ROOT
 
 
 def project_files(*patterns: str) -> list[str]:

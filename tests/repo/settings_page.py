@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from django.conf import global_settings
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 PAGE, QUEUE_PAGE = ROOT / "docs/hosting/settings.md", ROOT / "docs/queue/settings.md"
 SITE, QUEUE = ROOT / "winecellar" / "settings.py", ROOT / "jobs" / "default_settings.py"
 MARK = "<!-- Written by `python -m tests.repo.settings_page`. Change the comments in the code. -->"

@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 import psycopg
 import pytest
 
-from tests import databases
-from tests.deployment.conftest import CLOSED_PORT
+from tests.helpers import databases
+from tests.winecellar.deployment.conftest import CLOSED_PORT
 from winecellar.embedded_postgres import ROOT
 
 
@@ -26,7 +26,7 @@ def limited_url() -> Iterator[str]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["pytest", "pytest -n 2", "tests.run"])
+@pytest.mark.parametrize("command", ["pytest", "pytest -n 2", "tests.tools.run"])
 def test_a_role_that_is_no_superuser_is_told_before_the_first_test(limited_url, command):
     some_tests = "tests/repo/test_spelling.py"
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}

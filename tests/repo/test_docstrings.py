@@ -2,11 +2,11 @@
 
 import ast
 import re
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 # A capitalised word that ends in one s. “Is” and “Has” name no action, and the others are no verbs.
 VERB = re.compile(r"(?!(Is|Has|Its|This|As)\b)[A-Z][a-z-]*[a-rt-z]s[ ,.]")
 

@@ -6,9 +6,10 @@ from pathlib import Path
 import pytest
 from django.core.management import get_commands
 
+from tests import ROOT
 from tests.repo import settings_page
 from tests.repo.files import project_files
-from tests.repo.settings_page import PAGE, ROOT
+from tests.repo.settings_page import PAGE
 
 
 def tracked(*patterns: str) -> list[Path]:

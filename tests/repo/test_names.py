@@ -2,11 +2,11 @@
 
 import ast
 from collections import defaultdict
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 # Django's own conventions, and tables whose names older releases use.
 SHARED = {"Command"}
 

@@ -1,11 +1,11 @@
 """Our code reads offers through AnyOffer. Its partitions exist for released programs, and each lacks some offers."""
 
 import re
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parents[2]
+from tests import ROOT
+
 APPS = ("alerts", "pricing", "winecellar")
 PARTITION = re.compile(
     r"""

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from tests import offline
+from tests.helpers import offline
 
 
 @pytest.mark.parametrize(

@@ -19,9 +19,9 @@ from jobs.management.commands.prometheus_rules import render
 from jobs.metrics.calculations import ArrivalHistory
 from jobs.metrics.postgres import ReplicaLag, Server, TableStatistics, VacuumBlocker
 from jobs.models import Breaker, Incident, Process
+from tests import ROOT
 from tests.jobs.metrics.test_calculations import MINUTE, NOW, of, partition
 
-ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted([*ROOT.glob("docs/runbooks/*.md"), *ROOT.glob("jobs/runbooks/*.md")])
 MONITORING = ROOT / "docs" / "monitoring"
 ALARMS = [alarm for check in monitor.health_checks() for alarm in check.alarms]

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from pkgutil import resolve_name
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 PAGES = [ROOT / "jobs/README.md", *sorted((ROOT / "docs/queue").glob("*.md"))]
 EXAMPLE = re.compile(r"```python\n(.*?)```", re.DOTALL)
 

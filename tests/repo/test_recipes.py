@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.repo.files import ROOT
+from tests import ROOT
 
 RECIPES = "\n".join(page.read_text() for page in sorted((ROOT / "docs/internals").glob("recipes*.md")))
 PACKAGES = {"alerts", "jobs", "pricing", "security", "tests", "winecellar"}

@@ -14,8 +14,8 @@ from jobs.dead_letters.services import ACTIONS
 from jobs.incidents import alarms
 from jobs.incidents.runbooks import all_alarms, runbook_text
 from jobs.slots import SlotOutcome
+from tests import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 SOURCE = ["winecellar", "alerts", "pricing", "security", "jobs"]
 
 

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from tests import ROOT
+
 pytestmark = pytest.mark.slow
-ROOT = Path(__file__).parents[2]
-CONFTEST = 'pytest_plugins = ["tests.suites", "tests.outcomes"]'
+CONFTEST = 'pytest_plugins = ["tests.helpers.suites", "tests.helpers.outcomes"]'
 PASSING = """
 from pytest import mark
 

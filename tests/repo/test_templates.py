@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.templates import find_faults
+from tests.tools.templates import find_faults
 
 TOO_LONG = "2: Break this line. It has more than 120 characters."
 CROWDED = "2: Give each block element a line of its own."

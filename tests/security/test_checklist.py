@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import ROOT
+
 PAGE = (ROOT / "tests" / "security" / "README.md").read_text()
 # How many items of levels 1 and 2 each section of ASVS 5.0.0 has, and where they are not simply 1 to that number.
 SECTIONS = {
@@ -75,7 +76,7 @@ def test_every_item_of_the_standard_has_its_answer_and_one_alone() -> None:
 @pytest.mark.soak
 def test_an_sbom_lists_every_pinned_package(tmp_path: Path) -> None:
     done = subprocess.run(
-        [sys.executable, "-m", "tests.audit", "--sbom-only", "--to", str(tmp_path / "sbom.cdx.json")],
+        [sys.executable, "-m", "tests.tools.audit", "--sbom-only", "--to", str(tmp_path / "sbom.cdx.json")],
         cwd=ROOT,
         capture_output=True,
         text=True,

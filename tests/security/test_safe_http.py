@@ -9,8 +9,16 @@ from django.test import override_settings
 
 from jobs.lib.http.client import NoAnswerError
 from security.safe_http import RefusedAddressError, get, is_public, post, read_url
-from tests.alerts.receiver import Behaviour, answers, breaks_off, drips, receiving, refuse_to_connect, resolve_to
-from tests.time_limits import WAIT_TIMEOUT
+from tests.helpers.alerts.receiver import (
+    Behaviour,
+    answers,
+    breaks_off,
+    drips,
+    receiving,
+    refuse_to_connect,
+    resolve_to,
+)
+from tests.helpers.time_limits import WAIT_TIMEOUT
 
 PRIVATE = [
     *("127.0.0.1", "127.1.2.3", "0.0.0.0", "10.0.0.1", "172.16.0.1", "192.168.1.1", "100.64.0.1", "169.254.169.254"),

@@ -17,7 +17,7 @@ from jobs.lib import database
 from jobs.lib.database.waiting import ConnectionWait, retrying_refused_connections
 from jobs.tasks import attempt_threads, event_loop
 from tests.jobs.connections.conftest import allow
-from tests.processes.conftest import WAIT_TIMEOUT, wait_until
+from tests.jobs.processes.conftest import WAIT_TIMEOUT, wait_until
 
 pytestmark = pytest.mark.usefixtures("transactional_db")
 

@@ -13,11 +13,11 @@ from jobs.lib.connection_timeouts import CONNECTION_TIMEOUTS
 from jobs.models import Subscription
 from jobs.tasks import enqueue_many
 from tests.chaos.network import Network
-from tests.jobs.connections import tasks
+from tests.helpers.jobs.connections import tasks
+from tests.helpers.processes import child_tasks
 from tests.jobs.connections.conftest import allow
-from tests.processes import child_tasks
-from tests.processes.conftest import Processes, database_url, is_running, processes, wait_until
-from tests.processes.test_children import Start, file, finished, go_on, notes, outcome, start
+from tests.jobs.processes.conftest import Processes, database_url, is_running, processes, wait_until
+from tests.jobs.processes.test_children import Start, file, finished, go_on, notes, outcome, start
 
 __all__ = ["file", "processes", "start"]
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
@@ -29,7 +29,7 @@ REFUSALS = "SELECT coalesce(sum(count), 0) FROM jobs_occurrence WHERE kind = 're
 def start_worker(role: str, start: Start) -> Start:
     database.execute("DELETE FROM jobs_occurrence")
     return partial(
-        start, DJANGO_SETTINGS_MODULE="tests.jobs.connections.process_settings", TEST_ROLE=role, TEST_LEASE="30"
+        start, DJANGO_SETTINGS_MODULE="tests.helpers.jobs.connections.process_settings", TEST_ROLE=role, TEST_LEASE="30"
     )
 
 

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from jobs.dead_letters.filters import fingerprint
 from jobs.models import DeadLetter
-from tests.cast import with_app
+from tests.helpers.cast import with_app
 from winecellar.accounts.models import User
 
 

@@ -24,9 +24,9 @@ from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.hooks import reparsing
 from pricing.models import Merchant, Offer
-from tests.cast import merchant, wine
+from tests.helpers.cast import merchant, wine
+from tests.helpers.pages.html import Page, unindent
 from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
-from tests.pages.html import Page, unindent
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db

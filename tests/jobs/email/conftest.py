@@ -8,7 +8,7 @@ import pytest
 from django.core.mail import EmailMultiAlternatives
 
 from jobs.email import transport
-from tests.mailers import use_email_url
+from tests.helpers.mailers import use_email_url
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 

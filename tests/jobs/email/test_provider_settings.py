@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from jobs.checks import email
-from tests.mailers import use_email_url
+from tests.helpers.mailers import use_email_url
 from winecellar.config import checks
 from winecellar.config.email_url import rate_limit, read
 

@@ -15,9 +15,9 @@ from jobs.email import transport
 from jobs.email.provider_errors import SenderRejectedError, UnclearRefusalError
 from jobs.email.transport import send_email
 from jobs.errors import AwayError, PermanentError, RejectedError, UnknownOutcomeError
+from tests.helpers.mailers import use_email_url
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.jobs.email.conftest import TIMEOUT, Provider, mail
-from tests.mailers import use_email_url
-from tests.time_limits import WAIT_TIMEOUT
 
 
 @pytest.fixture

@@ -25,7 +25,7 @@ from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import publish
 from jobs.queue import ledger
 from jobs.worker.process.worker import drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import Publish, make_visible
 from tests.jobs.test_settlement import fail_on
 from tests.jobs.test_tracing import THEIRS

@@ -19,8 +19,8 @@ from jobs.models import Incident, JobRun, Process
 from jobs.processes import registry
 from jobs.scheduler import store
 from jobs.slots import SlotOutcome
+from tests.helpers.jobs.scheduler.under_test import acts
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, Held, T, known_since, only, schedule, scheduler
-from tests.jobs.scheduler.under_test import acts
 
 __all__ = ["schedule"]
 NO_SCHEDULER = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")

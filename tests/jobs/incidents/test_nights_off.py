@@ -14,8 +14,8 @@ from jobs.messages import NewMessage
 from jobs.models import Breaker, DeadLetter, Incident, IncidentNotification
 from jobs.worker.failures import dead_letter_unpublished
 from jobs.worker.process.worker import drain
-from tests.alerts.digests import fenced
-from tests.downtimes import stay_off, stay_on
+from tests.helpers.alerts.digests import fenced
+from tests.helpers.downtimes import stay_off, stay_on
 from tests.jobs.incidents.test_downtime import check_after
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, schedule
 

@@ -1,4 +1,4 @@
-"""The gauges under test: the queue of tests/jobs/routes.py, a census whenever a test asks, and time that passes."""
+"""Samples the queue of tests/helpers/jobs/routes.py whenever a test asks, and lets time pass."""
 
 from __future__ import annotations
 

@@ -21,10 +21,10 @@ from jobs.metrics import queue_sampler, reporter
 from jobs.metrics.counters import worker_counters
 from jobs.models import Delivery, Minute, Occurrence, Process, Sampler, Subscription
 from jobs.worker.process.worker import Worker, drain
-from tests.jobs import routes
+from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, rows
 from tests.jobs.metrics.conftest import pass_time
-from tests.processes.conftest import wait_until
+from tests.jobs.processes.conftest import wait_until
 
 MINUTE = timedelta(minutes=1)
 Count = Callable[[], MetricsSnapshot]

@@ -14,7 +14,7 @@ from jobs.scheduler import cron, store
 from jobs.scheduler.job import Job, Run, load_schedule
 from jobs.scheduler.runner import execute_run
 from jobs.scheduler.scheduler import Scheduler
-from tests.jobs.scheduler import under_test
+from tests.helpers.jobs.scheduler import under_test
 
 T = datetime(2026, 3, 14, 2, 0, tzinfo=UTC)
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
@@ -57,7 +57,7 @@ class Held(Inline):
 @pytest.fixture
 def schedule(transactional_db: None, settings: Any) -> Iterator[dict[str, Job]]:
     with clean_schedule():
-        settings.SCHEDULE, settings.BUILT_IN_SCHEDULE = "tests.jobs.scheduler.under_test", ""
+        settings.SCHEDULE, settings.BUILT_IN_SCHEDULE = "tests.helpers.jobs.scheduler.under_test", ""
         jobs = load_schedule()
         store.insert_missing_jobs(list(jobs.values()))
         yield jobs

@@ -13,7 +13,7 @@ from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
 
 from jobs.scheduler import cron
-from tests import soak
+from tests.helpers import soak
 
 DAY = timedelta(days=1)
 

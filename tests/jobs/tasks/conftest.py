@@ -10,9 +10,9 @@ from django.test import Client
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
 from jobs.tasks.api import task_enqueued, task_finished, task_started
-from tests.cast import with_app
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.pages import Staff
+from tests.helpers.cast import with_app
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.pages import Staff
 from winecellar.accounts.models import User
 
 

@@ -12,7 +12,7 @@ from django_tasks import TaskResultStatus, default_task_backend, exceptions, tas
 
 from jobs.tasks import api
 from jobs.testing import run_pending
-from tests.jobs.tasks.examples import write
+from tests.helpers.jobs.tasks.examples import write
 
 
 def undecorated() -> None: ...

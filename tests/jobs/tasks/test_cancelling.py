@@ -1,4 +1,4 @@
-"""Cancelling tasks that wait. tests/processes/test_cancelling.py has those that run in a child."""
+"""Cancelling tasks that wait. tests/jobs/processes/test_cancelling.py has those that run in a child."""
 
 from datetime import timedelta
 from io import StringIO
@@ -16,13 +16,13 @@ from jobs.queue import leases
 from jobs.tasks import CancelOutcome, cancel, store
 from jobs.testing import run_pending
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.examples import write, write_atomic
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.jobs.conftest import effects, make_visible
-from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.examples import write, write_atomic
+from tests.jobs.processes.conftest import wait_until
 from tests.jobs.tasks.test_failures import both_kinds, state
-from tests.processes.conftest import wait_until
-from tests.time_limits import WAIT_TIMEOUT
 
 NEVER_RAN = ("FAILED", 0, [TaskCancelledError])
 

@@ -11,7 +11,7 @@ from asgiref.sync import sync_to_async
 
 from jobs.tasks import event_loop
 from jobs.testing import run_pending
-from tests.jobs.tasks.examples import task
+from tests.helpers.jobs.tasks.examples import task
 
 loops = []
 

@@ -17,9 +17,9 @@ from jobs.tasks import handlers, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.testing import run_pending
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.examples import WRITERS, write, write_atomic
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.examples import WRITERS, write, write_atomic
 
 both_kinds = pytest.mark.parametrize("writer", [write, write_atomic], ids=lambda each: each.name)
 

@@ -11,14 +11,14 @@ from jobs.tasks import atomic, cancel, enqueue_many, one_at_a_time, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.tasks.bookkeeping import note_starts
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.consumers import partition
+from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.examples import count_up, task, write, write_alone
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.consumers import partition
-from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.examples import count_up, task, write, write_alone
+from tests.jobs.processes.conftest import processes, wait_until
 from tests.jobs.tasks.test_worker import UNDER_TEST
-from tests.processes.conftest import processes, wait_until
-from tests.time_limits import WAIT_TIMEOUT
 
 __all__ = ["processes"]
 

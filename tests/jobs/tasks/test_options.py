@@ -1,4 +1,4 @@
-"""The attempts, backoff and time limit that a task declares. Those of a child are in tests/processes."""
+"""The attempts, backoff and time limit that a task declares. Those of a child are in tests/jobs/processes."""
 
 import random
 from datetime import timedelta
@@ -17,9 +17,9 @@ from jobs.tasks import atomic, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.testing import run_pending
 from jobs.worker.process.worker import drain
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.examples import task, write, write_atomic, write_once
 from tests.jobs.conftest import effects, make_visible
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.examples import task, write, write_atomic, write_once
 from tests.jobs.tasks.test_failures import state
 
 patient = pytest.mark.parametrize(

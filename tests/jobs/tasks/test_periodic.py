@@ -21,6 +21,7 @@ from jobs.scheduler.job import CatchUp, Job, Overlap, Run, declared_jobs, load_s
 from jobs.scheduler.runner import call_handler, record_crash, recover_expired_runs
 from jobs.tasks import periodic, periodic_tasks
 from jobs.testing import published, run_pending
+from tests.helpers.jobs.tasks import examples
 from tests.jobs.scheduler.conftest import (
     HOUR,
     MINUTE,
@@ -32,7 +33,6 @@ from tests.jobs.scheduler.conftest import (
     schedule,  # noqa: F401
     scheduler,
 )
-from tests.jobs.tasks import examples
 
 pytestmark = pytest.mark.usefixtures("schedule")
 WRITE = partial(examples.write.enqueue, "report")
@@ -172,7 +172,7 @@ def test_another_backend_gets_the_task_too(settings, broken, outcome):
 
 HEAD = """
 from jobs.tasks import periodic
-from tests.jobs.tasks.examples import task
+from tests.helpers.jobs.tasks.examples import task
 """
 
 

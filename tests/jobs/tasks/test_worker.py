@@ -1,4 +1,4 @@
-"""Tasks in a real worker that is stopped. tests/processes/test_children.py has crashes and time limits."""
+"""Tasks in a real worker that is stopped. tests/jobs/processes/test_children.py has crashes and time limits."""
 
 import signal
 from pathlib import Path
@@ -8,12 +8,12 @@ import pytest
 
 from jobs.errors import StoppedError
 from jobs.models import Delivery
-from tests.jobs.tasks import examples
-from tests.processes.conftest import WAIT_TIMEOUT, Processes, processes, wait_until
+from tests.helpers.jobs.tasks import examples
+from tests.jobs.processes.conftest import WAIT_TIMEOUT, Processes, processes, wait_until
 
 __all__ = ["processes"]
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
-UNDER_TEST = {"DJANGO_SETTINGS_MODULE": "tests.jobs.tasks.process_settings"}
+UNDER_TEST = {"DJANGO_SETTINGS_MODULE": "tests.helpers.jobs.tasks.process_settings"}
 
 
 def wait_for_status(result: Any, status: str) -> None:

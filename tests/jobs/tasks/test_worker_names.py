@@ -7,9 +7,9 @@ import pytest
 from django.core.management import CommandError, call_command
 
 from jobs.models import DeadLetter
+from tests.helpers.jobs.tasks import examples
+from tests.helpers.jobs.tasks.examples import BACKEND, write, write_atomic
 from tests.jobs.conftest import effects
-from tests.jobs.tasks import examples
-from tests.jobs.tasks.examples import BACKEND, write, write_atomic
 
 
 def run_worker(*names: str) -> None:

@@ -1,6 +1,0 @@
-"""Settings of worker processes that run tasks."""
-
-from tests.jobs.process_settings import *  # noqa: F403
-from tests.jobs.process_settings import TASKS
-
-TASKS = TASKS | {"default": {"BACKEND": "jobs.tasks.backend.QueueBackend"}}

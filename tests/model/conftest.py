@@ -1,3 +1,0 @@
-from tests.jobs.conftest import queue_db, send
-
-__all__ = ["queue_db", "send"]

@@ -1,0 +1,161 @@
+"""A merchant's files are read as before until a person changes the columns, which takes back what was wrong."""
+
+import pytest
+from django.urls import reverse
+
+from pricing.catalogues import report
+from pricing.catalogues.open_questions import find_open_questions, find_remedy
+from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, CatalogueSettings, Listing, Merchant, Wine
+from tests.helpers.catalogues.importing import at, counts, csv, go_on, shelf, taken
+from tests.helpers.catalogues.reading import workbook
+from tests.pricing.catalogues.test_choosing_columns import RIGHTS, open_choice
+from tests.pricing.test_admin import staff
+
+pytestmark = pytest.mark.django_db(transaction=True)
+
+
+@pytest.fixture
+def shop():
+    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
+
+
+@pytest.fixture
+def correct(client):
+    staff(client, *RIGHTS)
+
+    def choose(file, changes):
+        address, guess = open_choice(client, file)
+        assert client.post(address, guess | changes).status_code == 302
+        return go_on(CatalogueFile.objects.latest("pk"))
+
+    return choose
+
+
+def offers():
+    current = AnyOffer.objects.filter(withdrawn_at=None).select_related("wine")
+    return sorted((offer.wine.display_name, int(offer.price_usd)) for offer in current)
+
+
+def catalogue():
+    return sorted(wine.display_name for wine in Wine.objects.filter(IN_CATALOGUE))
+
+
+def imported_by_older_release(shop, data, **kinds):
+    """Imports a file as 0.2.0 did, which gave these kinds to some columns without a person's choice."""
+    file = taken(shop, data, chosen_columns={"": kinds})
+    CatalogueSettings.objects.update(chosen_columns={})
+    for sheet in file.sheets:
+        del sheet["waits"]
+        for column in sheet["columns"]:
+            del column["is_clear"]
+    file.settings["chosen_columns"] = {}
+    file.save()
+
+
+BRANDS = csv("Hollin,Barolo Cannubi,2019,70", "Marten,Rioja Alta Viña Sola,2019,14", head="Brand,Name,Vintage,Price")
+BOTTLES = csv("Hollin Barolo,2019,1,70", "Marten Rioja,2019,6,120", head="Name,Vintage,Bottles,Price")
+PLOTS = csv("Falk Riesling,2019,Hasenberg,70", "Falk Riesling,2019,Dellchen,60", head="Name,Vintage,Plot,Price")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("data", "kinds"), [(BRANDS, {"brand": ""}), (BOTTLES, {"bottles": "pack"}), (PLOTS, {"plot": ""})]
+)
+def test_a_new_question_stops_no_merchant_and_changes_no_listing(shop, data, kinds):
+    imported_by_older_release(shop, data, **kinds)
+    before = offers(), set(Listing.objects.values_list("source_id", "wine"))
+    for day in (1, 2):
+        file = taken(shop, data, hours=24 * day, absent="withdraw")
+        assert (file.status, counts(file)) == ("done", {"unchanged": 2})
+        assert (offers(), set(Listing.objects.values_list("source_id", "wine"))) == before
+        assert any("like your earlier files" in note for note in report.notes(file))
+        [condition] = find_open_questions(at(24 * day))
+        assert f"“{next(iter(kinds)).title()}”" in condition.summary
+    assert find_remedy(condition.subject)[1] == reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+
+
+@pytest.mark.slow
+def test_confirming_the_columns_ends_the_question_and_withdraws_nothing(shop, correct):
+    imported_by_older_release(shop, BRANDS, brand="")
+    again = correct(taken(shop, BRANDS, hours=24), {})
+    assert (again.is_correction, len(offers()), list(find_open_questions(at(25)))) == (False, 2, [])
+
+
+@pytest.mark.slow
+def test_a_new_column_that_could_make_prices_false_still_stops_a_file(shop):
+    taken(shop, csv("Hollin Barolo,2019,70", head="Name,Vintage,Price"))
+    file = taken(shop, csv("Hollin Barolo,2019,420,Case", head="Name,Vintage,Price,Supplied"), hours=24)
+    assert (file.status, offers()) == ("refused", [("Hollin Barolo 2019", 70)])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ids", [("", "", ""), ("SKU,", "a,", "b,")], ids=["without IDs", "with IDs"])
+@pytest.mark.parametrize(
+    ("head", "rows", "wrong", "right", "expected"),
+    [
+        (
+            "Name,Vintage,Price,X",
+            ("Hollin Barolo,2019,70,Red", "Glen Marten,1992,900,Spirits"),
+            *("", "category", [("Hollin Barolo 2019", 70)]),
+        ),
+        (
+            "Name,Vintage,Price,X",
+            ("Chardonnay,2019,70,Hollin", "Chardonnay,2019,14,Marten"),
+            *("", "producer", [("Hollin Chardonnay 2019", 70), ("Marten Chardonnay 2019", 14)]),
+        ),
+        (
+            "Name,Vintage,Price,X",
+            ("Falk Riesling,2019,32,Spätlese", "Falk Riesling,2019,58,Auslese"),
+            *("", "style", [("Falk Riesling Auslese 2019", 58), ("Falk Riesling Spätlese 2019", 32)]),
+        ),
+        (
+            "Name,Vintage,Price,X",
+            ("Hollin Barolo,2019,70,1", "Marten Rioja,2019,120,6"),
+            *("pack", "quantity", [("Hollin Barolo 2019", 70), ("Marten Rioja 2019", 120)]),
+        ),
+    ],
+    ids=["category", "producer", "style", "stock"],
+)
+def test_a_correction_takes_back_wrong_offers_and_wines(shop, correct, ids, head, rows, wrong, right, expected):
+    data = csv(ids[1] + rows[0], ids[2] + rows[1], head=ids[0] + head)
+    file = taken(shop, data, chosen_columns={"": {"x": wrong}})
+    assert (file.status, offers() == expected) == ("done", False)
+    correct(file, {f"sheet0-column_{4 if ids[0] else 3}": right})
+    assert offers() == expected
+    assert catalogue() == [name for name, _ in expected]
+
+
+@pytest.mark.slow
+def test_a_corrected_price_is_not_held_and_an_unreadable_one_ends_its_offer(shop, correct):
+    shelf(2)
+    data = csv("a,Cuvée 1,2019,2.00,52", "b,Cuvée 2,2019,3.00,ask Bob", head="SKU,Name,Vintage,Margin,Shop")
+    file = taken(shop, data, chosen_columns={"": {"margin": "price"}})
+    correct(file, {"sheet0-column_3": "", "sheet0-column_4": "price"})
+    assert offers() == [("Domaine Essai Cuvée 1 2019", 52)]
+    assert len(catalogue()) == 2  # the merchant did not add them
+
+
+@pytest.mark.slow
+def test_leaving_a_sheet_out_withdraws_its_offers(shop, correct):
+    head = ["Name", "Vintage", "Price"]
+    file = taken(shop, workbook([head, ["Hollin Barolo", 2019, 70]], [head, ["Marten Rioja", 2019, 14]]))
+    correct(file, {"sheet1-is_read": ""})
+    assert offers() == [("Hollin Barolo 2019", 70)]
+
+
+@pytest.mark.slow
+def test_the_form_of_a_large_workbook_shows_a_part_and_keeps_the_choices_of_the_others(client, shop, correct):
+    head = ["Name", "Vintage", "Price", *(f"Extra {n}" for n in range(200)), "Bottles"]
+    sheets = [[head, [f"Hollin Barolo {name}", 2019, 70, *["x"] * 200, 4]] for name in ("Bussia", "Cannubi")]
+    file = taken(shop, workbook(*sheets))
+    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+    page = client.get(address).content.decode()
+    assert (file.status, page.count("<select"), "?sheet=1" in page) == ("refused", 80, True)
+    file = correct(file, {})  # the other sheet takes this choice
+    assert (file.status, len(offers())) == ("done", 2)
+
+    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk]) + "?sheet=0&part=5"
+    [form] = client.get(address).context["forms"]
+    client.post(address, {field.html_name: field.value() for field in form} | {"sheet0-column_202": "title_rest"})
+    chosen = CatalogueSettings.objects.get().chosen_columns["Sheet 0"]
+    assert (chosen["extra 199"], chosen["extra 50"], chosen["bottles"]) == ("title_rest", "", "quantity")

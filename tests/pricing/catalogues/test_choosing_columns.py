@@ -1,0 +1,146 @@
+"""Reports name each column and sheet, and operators choose the columns that are unclear."""
+
+import json
+from io import StringIO
+
+import pytest
+from django.core.management import CommandError, call_command
+from django.urls import reverse
+
+from pricing.catalogues import report
+from pricing.models import CatalogueFile, CatalogueSettings, Wine
+from tests.helpers.catalogues.importing import csv, go_on, prices, shelf, taken
+from tests.helpers.catalogues.reading import workbook
+from tests.pricing.test_admin import staff
+
+pytestmark = pytest.mark.django_db(transaction=True)
+UNCLEAR = "Wine,Vintage,Size,Bottles per case,Price USD,Shelf"
+RIGHTS = ("view_cataloguefile", "add_cataloguefile", "change_cataloguesettings")
+
+
+def unclear(price):
+    return csv(f"Cuvée 1,2019,75cl,6,{price},A3", head=UNCLEAR)
+
+
+def open_choice(client, file):
+    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+    forms = client.get(address).context["forms"]
+    return address, {field.html_name: field.value() for form in forms for field in form if field.value()}
+
+
+@pytest.mark.slow
+def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant):
+    shelf(1)
+    file = taken(merchant, unclear(20), take_broken=True)
+    assert (file.status, prices()) == ("refused", {})
+    assert file.error.startswith("Is “Price USD” the price of one bottle, or of all bottles in “Bottles per case”?")
+    staff(client, *RIGHTS)
+    address, guess = open_choice(client, file)
+    assert address in client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk])).content.decode()
+    assert list(guess.values()) == ["title", "vintage", "size", "pack", "price"]
+    wrong = client.post(address, guess | {"sheet0-column_4": "size"}).content.decode()
+    assert "Choose the column with the price." in wrong
+    assert "Choose “Bottle size” for only one column." in wrong
+    client.post(address, guess | {"sheet0-column_4": "bottle_price"})
+    assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
+    assert prices() == {"wn_1": "20.00"}
+    assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings["file"]  # for the previous release
+    assert prices() == {"wn_1": "21.00"}
+    client.post(address, guess)  # an older file is not imported again
+    assert CatalogueFile.objects.count() == 3
+
+
+@pytest.mark.slow
+def test_a_choice_corrects_an_imported_file_and_the_setting_that_caused_it(client, merchant):
+    shelf(1)
+    data = csv("a,Cuvée 1,2019,75cl,15,20", head="Nr,Wine,Vintage,Size,Trade USD,Shop USD")
+    file = taken(merchant, data, columns={"price": "Trade USD", "source_id": "Nr"})
+    assert prices() == {"wn_1": "15.00"}
+    staff(client, *RIGHTS)
+    address, guess = open_choice(client, file)
+    client.post(address, guess | {"sheet0-column_4": "", "sheet0-column_5": "price"})
+    go_on(CatalogueFile.objects.latest("pk"))
+    assert prices() == {"wn_1": "20.00"}
+    assert CatalogueSettings.objects.get().columns == {"source_id": "Nr"}
+
+
+@pytest.mark.slow
+def test_choosing_needs_the_right_to_change_settings(client, merchant):
+    file = taken(merchant, unclear(20))
+    staff(client, *RIGHTS[:2])
+    assert client.post(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])).status_code == 403
+
+
+@pytest.mark.slow
+def test_the_report_names_sheets_columns_and_the_sheet_of_a_rejected_row(merchant):
+    shelf(2)
+    head = ["Wine", "Vintage", "Size", "Price USD", "Shelf"]
+    first, second = [head, ["Cuvée 1", 2019, "75cl", 20, "A"]], [head, ["Cuvée 2", 2019, "75cl", "ask Bob", "B"]]
+    file = taken(merchant, workbook(first, [["Thank you"]], second))
+    shown = report.as_json(file)
+    assert [(each["name"], each["rows"], bool(each["skipped"])) for each in shown["sheets"]] == [
+        *(("Sheet 0", 1, False), ("Sheet 1", 0, True), ("Sheet 2", 1, False))
+    ]
+    assert shown["sheets"][0]["columns"][-2:] == [
+        {"name": "Price USD", "used_as": "price"},
+        {"name": "Shelf", "used_as": None},
+    ]
+    assert [(each["sheet"], each["line"]) for each in shown["rejections"] + shown["problems"]] == [("Sheet 2", 2)] * 2
+    assert {"Sheet “Sheet 1”:", "    Size: Bottle size", "    Not used: Shelf"} <= set(report.as_lines(file))
+
+
+@pytest.mark.slow
+def test_a_dry_run_names_the_columns_and_the_question(merchant, tmp_path):
+    (path := tmp_path / "list.csv").write_bytes(unclear(20))
+    with pytest.raises(CommandError, match="Nothing was imported"):
+        call_command("import_catalogue", merchant.pk, str(path), "--dry-run", "--json", stdout=(out := StringIO()))
+    [sheet] = json.loads(out.getvalue())["sheets"]
+    assert (len(sheet["questions"]), sheet["columns"][3]["used_as"]) == (1, "pack")
+
+
+@pytest.mark.slow
+def test_the_cheapest_lot_in_stock_is_the_offer_until_it_is_gone(merchant):
+    shelf(1)
+
+    def lots(*each):
+        return csv(*(f"Cuvée 1,2019,75cl,{lot}" for lot in each), head="Wine,Vintage,Size,Price USD,Stock")
+
+    taken(merchant, lots("30,2", "19,0", "25,6", "20,1"))
+    assert prices() == {"wn_1": "20.00"}
+    taken(merchant, lots("25,6", "30,2"), hours=24)
+    assert prices() == {"wn_1": "25.00"}
+    taken(merchant, lots("30,2"), hours=48)
+    assert prices() == {"wn_1": "30.00"}
+    taken(merchant, lots("30,2", "22,1"), hours=72)
+    taken(merchant, lots("30,2"), hours=96)
+    assert prices() == {"wn_1": "30.00"}
+
+
+def import_wines(path, data, *options):
+    path.write_bytes(data)
+    call_command("import_wines", str(path), *options, stdout=(out := StringIO()))
+    return out.getvalue()
+
+
+@pytest.mark.slow
+def test_a_table_of_wines_keeps_codes_and_reads_every_sheet(tmp_path):
+    head = ["Vino", "Cantina", "Vendemmia", "LWIN", "Codice a barre", "Scaffale"]
+    data = workbook(
+        [head, ["Vigna Uno", "Podere Essai", 2019, "9900051", "4006381333931", "A"]],
+        [head, ["Vigna Due", "Podere Essai", 2020, "", "123"]],
+    )
+    shown = import_wines(tmp_path / "wines.xlsx", data)
+    assert list(Wine.objects.order_by("vintage").values_list("vintage", "lwin", "gtin")) == [
+        *((2019, "9900051", "04006381333931"), (2020, "", ""))
+    ]
+    assert "Sheet “Sheet 1”, row 2: “123” is not a valid bar code" in shown
+    assert "Sheet “Sheet 0”: Columns not used: Scaffale." in shown
+
+
+def test_a_table_of_wines_with_an_unclear_column_adds_nothing_until_it_is_named(tmp_path):
+    data = csv("Vigna Uno,Podere Essai,2019,2021", head="Name,Producer,Harvest,Shipped")
+    with pytest.raises(CommandError, match="--column 'Shipped=vintage' or --column 'Shipped=unused'"):
+        import_wines(tmp_path / "wines.csv", data)
+    assert not Wine.objects.exists()
+    import_wines(tmp_path / "wines.csv", data, "--column", "Shipped=unused")
+    assert Wine.objects.get().vintage == 2019

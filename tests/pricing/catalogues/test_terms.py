@@ -1,0 +1,183 @@
+"""A shop's price list offers one wine on several terms, and cases by the bottle."""
+
+from dataclasses import replace
+from decimal import Decimal
+
+import pytest
+
+from pricing.listings import services
+from pricing.models import Listing, Merchant, Offer, SpecialOffer, Wine
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.catalogues.importing import at
+from tests.helpers.pricing.observed import published
+from tests.pricing.catalogues.test_wines_of_lists import run_job, send
+from tests.pricing.test_listings import ask, take
+from winecellar.purchases.models import Seller, StockItem
+
+pytestmark = pytest.mark.django_db(transaction=True)
+HEAD = "id,title,price"
+ROWS = [
+    "1,Château Lestage 2016 Duty Paid,140",
+    "2,Château Lestage 2016 In Bond,115",
+    "3,Château Lestage 2016 Case of 6,800",
+    "4,Château Lestage 2016 6x75cl IB,660",
+    "5,Château Lestage 2016 in gift box,150",
+    "6,Château Lestage 2016 - En Primeur,78",
+    "7,Château Lestage 2016 ex VAT,118",
+]
+
+
+def shop(*rows, hours=0, name="a"):
+    return send(name, *rows, hours=hours, head=HEAD, absent="withdraw", smallest_share=1)
+
+
+def offers():
+    """Returns the prices per bottle that are on offer, by their terms."""
+    live = (*Offer.objects.filter(withdrawn_at=None), *SpecialOffer.objects.filter(withdrawn_at=None))
+    assert len({each.wine_id for each in live}) <= 1
+    return {each.terms: float(each.price_usd) for each in live}
+
+
+def test_one_wine_has_an_offer_for_each_set_of_terms():
+    assert shop(*ROWS) == {"changed": 7}
+    assert Wine.objects.get().display_name == "Château Lestage 2016"
+    assert offers() == {
+        **{"": 140, "in_bond": 115, "case_6": 133.33, "in_bond,case_6": 110},
+        **{"gift_box": 150, "en_primeur": 78, "ex_vat": 118},
+    }
+    assert (Offer.objects.get().tax, SpecialOffer.objects.get(terms="case_6").case_price) == ("included", 800)
+
+
+@pytest.mark.slow
+def test_the_next_file_confirms_them_and_changes_only_what_differs():
+    shop(*ROWS)
+    events = len(published())
+    assert shop(*ROWS, hours=24) == {"unchanged": 7}
+    assert (len(published()), set(SpecialOffer.objects.values_list("seen_at", flat=True))) == (events, {at(24)})
+    assert set(Listing.objects.values_list("occurred_at", flat=True)) == {NOW}  # no row was recorded again
+    changed = shop(ROWS[0], ROWS[1], ROWS[2].replace("800", "780"), hours=48)
+    assert changed == {"unchanged": 2, "changed": 1, "absent": 4, "withdrawn": 4}
+    assert offers() == {"": 140, "in_bond": 115, "case_6": 130}
+
+
+@pytest.mark.slow
+def test_the_cheapest_listing_on_the_same_terms_is_the_offer():
+    rows = ["1,Château Lestage 2016 IB,100", "2,Château Lestage 2016 In Bond,115", "3,Château Lestage 2016,140"]
+    shop(*rows)
+    assert offers() == {"in_bond": 100, "": 140}
+    assert shop(*rows, hours=12) == {"unchanged": 3}
+    shop(*rows[1:], hours=24)
+    assert offers() == {"in_bond": 115, "": 140}
+
+
+@pytest.mark.slow
+def test_a_listing_whose_terms_change_ends_its_old_offer():
+    shop("1,Château Lestage 2016 En Primeur,78")
+    shop("1,Château Lestage 2016 In Bond,90", hours=24)
+    assert offers() == {"in_bond": 90}
+    shop("1,Château Lestage 2016,120", hours=48)
+    assert offers() == {"": 120}
+
+
+@pytest.mark.parametrize("is_together", [True, False])
+def test_a_price_without_tax_does_not_hide_the_one_with_tax(merchant, is_together):
+    cast.wine()
+
+    def net(minutes):
+        return ask(price="100.00", id_="net", tax="excluded", minutes=minutes)
+
+    take(merchant, net(0))
+    assert offers() == {"": 100}
+    gross = ask(price="120.00", id_="gross", tax="included", minutes=1)
+    for prices in [(net(1), gross)] if is_together else [(gross,), (net(2),)]:
+        take(merchant, *prices)
+    assert offers() == {"": 120, "ex_vat": 100}
+
+
+@pytest.mark.slow
+def test_a_wine_that_is_sold_only_by_the_case_is_added():
+    shop("1,Château Lestage 2016 (Case of 12),600")
+    assert (Wine.objects.get().display_name, offers()) == ("Château Lestage 2016", {"case_12": 50})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "title",
+    [
+        "Château Lestage 2016 Mixed Case of 6",
+        "Château Lestage Vertical 6x75cl",
+        "Château Lestage 2015 2016 2017 (3 x 75cl)",
+        "Château Lestage 2016 Probierpaket 6er",
+        "Château Lestage 2016 & Solenne 2019 - 2 bottles",
+        "Barolo & Barbaresco 2019 6 x 75cl",
+        "Summer Reds Case of 12",
+        "Rioja 2019 Case of 6",
+        "Hollin Winemaker's Selection 2021 6 Pack",
+        "Château Lestage 2016 Case",
+    ],
+)
+def test_mixed_and_unclear_cases_are_no_offer(title):
+    shop("0,Château Lestage 2016,50", f"1,{title},270")
+    assert (Wine.objects.count(), offers()) == (1, {"": 50})
+
+
+@pytest.mark.slow
+def test_a_case_from_a_father_and_son_is_an_offer():
+    shop('1,"Chablis Vaillons 1er Cru, Ambrecourt Père & Fils 2020 6 x 75 cl",240')
+    assert offers() == {"case_6": 40}
+
+
+@pytest.mark.slow
+def test_a_case_at_the_price_of_a_bottle_waits_for_a_person():
+    assert shop("1,Château Lestage 2016 OWC 6,52", "2,Château Lestage 2016,50") == {"changed": 1, "unmatched": 1}
+    assert offers() == {"": 50}
+    services.match(listing_id=Listing.objects.get(wine=None).pk, wine_id=Wine.objects.get().pk, by="7", now=NOW)
+    assert offers() == {"": 50, "case_6": 8.67}
+
+
+@pytest.mark.slow
+def test_only_the_stock_of_single_bottles_can_be_bought(merchant):
+    cast.wine()
+    Seller.objects.create(merchant=merchant, stock_from_feed=True)
+    special = [ask("Ch. Montrose 2016 6x75cl", "900.00", id_="case"), ask("Ch. Montrose 2016 IB", "120.00", id_="bond")]
+    take(merchant, *(replace(each, quantity=5) for each in special))
+    assert not StockItem.objects.exists()
+    take(merchant, replace(ask(price="160.00"), quantity=2), *(replace(each, quantity=7) for each in special))
+    assert list(StockItem.objects.values_list("on_hand", "price")) == [(2, 160)]
+
+
+@pytest.mark.slow
+def test_a_case_that_an_older_release_set_aside_becomes_an_offer(merchant):
+    old = {"merchant": merchant, "currency": "USD", "occurred_at": NOW, "set_aside_at": NOW, "pack": 6, "size_ml": 750}
+    Listing.objects.create(source_id="1", title="Ch. Montrose 2016 6 x 75cl IB", vintage=2016, price=900, **old)
+    Listing.objects.create(source_id="2", title="Mixed Bordeaux 6 x 75cl", price=100, **old)
+    cast.wine()
+    run_job()
+    assert offers() == {"in_bond,case_6": 150}
+    assert not Listing.objects.filter(terms="").exists()  # so the job is done with them
+    assert SpecialOffer.objects.get().case_price == Decimal(900)
+
+
+@pytest.fixture
+def no_usual_size():
+    """A listing without a size is matched only at a near price."""
+    Merchant.objects.bulk_create(Merchant(pk=f"mch_{name}", name=name, currency="USD") for name in "abc")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("no_usual_size")
+def test_a_price_en_primeur_at_less_than_half_of_another_shops_is_the_same_wine():
+    shop("1,Château Lestage 2016,189", name="b")
+    shop(ROWS[1], ROWS[5], ROWS[6])
+    assert Wine.objects.count() == 1
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("no_usual_size")
+def test_two_wines_of_one_name_do_not_make_a_third_for_a_price_between_them():
+    shop("1,Château Lestage 2016,190", name="a")
+    shop("1,Château Lestage 2016,80", name="b")
+    shop("1,Château Lestage 2016,140", name="c")
+    assert Wine.objects.count() == 2
+    assert Offer.objects.get(price_usd=140).wine == Offer.objects.get(price_usd=190).wine

@@ -1,0 +1,190 @@
+"""On a page without markup, a user chooses the price, and we find it again or none. The pages are model-written."""
+
+import pytest
+
+from pricing import labels
+from pricing.following.pasted import stored
+from pricing.following.pasted.pins import MissingError, Pin, Reading, UnreadPriceError, find_variant
+from pricing.following.pasted.shown_pins import can_find_again
+from pricing.following.product_pages.product import UnreadablePageError
+from pricing.following.product_pages.reader import extract_product
+from pricing.models import AnyOffer, FollowedBottle, Listing
+from tests.helpers.pasted.markup import NAME, item, offer, page, product
+from tests.helpers.pasted.user import choose, next_day, paste, signed_in, submit, text_of
+from tests.pricing.following.pasted.test_erasure import trust
+
+URL = "https://shop.example/figeac"
+CART = '<button name="add-to-cart">Add to cart</button>'
+SALE = "<p>In stock<p><s>£60.00</s><h2>£48.00</h2><p>Ex tax: £40.00<p>6 or more £43.00"
+LAPSED, GONE = "lapsed", "sold out"
+
+
+def read(html):
+    return extract_product(html.encode(), "text/html; charset=utf-8", URL, may_read_text=True)
+
+
+def shop_page(body, **more):
+    return page(body=body + CART, **more)
+
+
+def later(pin, html):
+    """Returns the price that a check finds for a stored pin, or what becomes of the offer."""
+    try:
+        found = find_variant(stored.load_pin(pin), Reading(URL, read(html)))
+    except MissingError as error:
+        return LAPSED if isinstance(error, UnreadPriceError) else GONE
+    return found.price if found.in_stock else GONE
+
+
+def confirmed(body, amount):
+    first = read(shop_page(body))
+    [variant] = [variant for variant in first.variants if variant.price == amount]
+    assert can_find_again(first, variant)
+    return stored.dump(Pin(Reading(URL, first), variant))
+
+
+@pytest.mark.parametrize(
+    ("body", "amounts"),
+    [
+        (SALE, [48, 40, 43]),
+        ("<p>Free delivery over €90<p>48,00 €<p>64,00 € / l", [48]),
+        ("<p>€60.00<p>€48.00", [48, 60]),
+        ("<p>€48.00<p>Members<p>€40.00", [48, 40]),
+        ("<p>40,00 € HT<p>48,00 € TTC", [48, 40]),
+        ("<p>We give a corkscrew to those who buy for €75<p>€48", [48, 75]),
+        ('<p class="original-price">€48.00', [48]),
+        ("<p>€48.00<h2>Related wines</h2><p>€30.00", [48]),
+        (f"<p>€48.00{item('Petit Cheval 2019', '€30')}", [48]),
+        ("<p>Tasting note" * 60 + "<p>€48.00", [48]),
+    ],
+)
+def test_the_amounts_below_the_heading_are_listed_with_the_likeliest_first(body, amounts):
+    found = read(shop_page(body))
+    assert [variant.price for variant in found.variants] == amounts
+    assert (found.name, found.is_marked_up, found.selected) == (NAME, False, None)
+
+
+def test_markup_without_a_price_leaves_it_to_the_text():
+    found = read(page(product(offer("")), body="<p>€48.00"))
+    assert (found.variants[0].price, found.is_marked_up) == (48, False)
+
+
+@pytest.mark.parametrize("top", ['<div id="logo"><h1>Quay Wines</h1></div>', "<h1>Quay Wines</h1>", ""])
+def test_the_shops_name_is_not_taken_for_the_heading(top):
+    assert read(f"<title>{NAME} | Quay Wines</title>{top}<h2>{NAME}</h2><p>€48").name == NAME
+
+
+def test_a_followed_shop_gets_no_price_from_the_text():
+    with pytest.raises(UnreadablePageError, match=labels.NO_PRODUCT):
+        extract_product(shop_page('<p id="price">€48.00</p>').encode(), "", URL)
+
+
+@pytest.mark.parametrize(
+    ("html", "reason"),
+    [
+        (shop_page("<p>Free delivery over €90"), labels.NO_PRICE),
+        ('<title>Quay Wines</title><div id="app"></div>', labels.NO_PRICE),
+        ("<title>Quay Wines</title><p>Corkscrews for €5", labels.NO_PRODUCT),
+        (shop_page("<p>€30.00 – €48.00"), labels.ONLY_RANGE),
+        (page(body="<p>Out of stock"), labels.SOLD_OUT_WITHOUT_PRICE),
+        (page(heading="Quay Wines", body='<p><a href="/red">Red wines</a>'), labels.NO_PRODUCT),
+        (shop_page("<p>From €30.00"), labels.ONLY_RANGE),
+        (shop_page("<p><s>€48.00</s>"), labels.ONLY_LIST_PRICE),
+        (page(body="".join(f'<p><a href="/{n}">Cuvée {n}</a><p>€{n}0' for n in "234")), labels.SEVERAL_PRODUCTS),
+        ('<body class="single-product"><form class="post-password-form"></form>', labels.PAGE_PROTECTED),
+    ],
+)
+def test_a_refusal_gives_its_reason(html, reason):
+    with pytest.raises(UnreadablePageError) as refused:
+        read(html)
+    assert str(refused.value) == reason
+
+
+def test_only_the_likeliest_amount_and_those_with_a_label_can_be_watched():
+    found = read(shop_page("<p>€48.00<p>€90.00<p>Magnum<p>€99.00<p>Also €7<p>Also €8"))
+    assert [variant.price for variant in found.variants if can_find_again(found, variant)] == [48, 99]
+
+
+@pytest.mark.parametrize(
+    ("before", "amount", "after", "expected"),
+    [
+        ("<p>€48.00", 48, "<p>€39.00", 39),
+        ("<p>€48.00", 48, "<p>Sale!<p><s>€48.00</s> Now €39.00", 39),
+        ("<p>€48.00", 48, "<p>€48.00<p>€39.00", 39),
+        ("<p>€48.00", 48, "<p>€48.00<p>€24.00 -50%", 24),
+        ("<p>€48.00", 48, "<p>New<p>Gold medal<p>€48.00", 48),
+        ("<p>2 reviews<p>€48.00", 48, "<p>New<p>3 reviews<p>€39.00", 39),
+        (SALE, 48, "<p>In stock<h2>£60.00</h2><p>Ex tax: £50.00", 60),
+        (SALE, 43, SALE.replace("43", "41"), 41),
+        ("<p>Bottle €48<p>Magnum €99", 99, "<p>Magnum €89<p>Bottle €48", 89),
+        ("<p>€48.00", 48, "<p>€48.00<p>Members: €39.00", 48),
+        ("<p>€48.00", 48, "<p><label>Once €48.00</label><p><label>€39.00</label><p>-19%", 48),
+        ("<p>€48.00", 48, "<p>€48.00 €24.00", LAPSED),
+        # Another amount takes its place.
+        (SALE, 48, "<p>In stock<p>6 or more £43.00", LAPSED),
+        (SALE, 48, "<p>In stock<p>Ex tax: £40.00", LAPSED),
+        ("<p>Bottle €48<p>Magnum €99", 99, "<p>Bottle €48", LAPSED),
+        ("<p>€48.00<p>€26.00", 48, "<p>€26.00", LAPSED),
+        ("<p>€48.00<p>€26.00", 48, "<p>€25.00", LAPSED),
+        ("<p>€48.00", 48, "<p>€26.00<p>€48.00", LAPSED),
+        ("<p>€48.00", 48, "<p>Decanter €39.00", LAPSED),
+        ("<p>€48.00", 48, "<p>Half bottle<p>€26.00", LAPSED),
+        ("<p>€48.00", 48, "<p>Ask us<p>Petit Cheval<p>€39.00", LAPSED),
+        ("<p>€48.00", 48, "<p><s>€48.00</s> €39.00 for members", LAPSED),
+        ("<p>€48.00", 48, "<p>€26.00 – €48.00<p>Magnum €99", LAPSED),
+        ("<p>€48.00", 48, "<p>€40.00<p>excl. VAT", LAPSED),
+        ("<p>$48.00", 48, "<p>39.00 kr", LAPSED),
+        ("<p>€48.00", 48, "<p>£39.00", LAPSED),
+    ],
+)
+def test_a_later_check_finds_the_confirmed_price_or_none(before, amount, after, expected):
+    assert later(confirmed(before, amount), shop_page(after)) == expected
+
+
+@pytest.mark.parametrize(
+    ("html", "expected"),
+    [
+        (page(body="<p>€39.00<p>Sold out"), GONE),
+        (shop_page("<p>€39.00", heading="Château Figeac 2016"), GONE),
+        (shop_page("<p>€39.00", heading="Château Palmer 2015"), GONE),
+        (page(product(offer("39", priceCurrency="EUR"))), 39),
+        (page(product(offer("26", priceCurrency="EUR"), offer("45", priceCurrency="EUR"))), LAPSED),
+    ],
+)
+def test_the_page_may_sell_out_show_another_wine_or_get_markup(html, expected):
+    assert later(confirmed("<p>€48.00", 48), html) == expected
+
+
+def test_a_pin_that_was_stored_without_places_keeps_its_element():
+    pin = confirmed('<p id="price">€48.00</p>', 48)
+    del pin["reading"]["places"]
+    assert later(pin, shop_page('<p>€20.00<p>Our choice<p id="price">€39.00</p>')) == 39
+    assert later(pin, shop_page("<p>€48.00")) == 48
+    assert later(pin, shop_page("<p>€20.00")) == LAPSED
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_confirmed_amount_is_watched_in_private_and_lapses_in_doubt(site):
+    def shows(body):
+        return site.shows("/figeac", shop_page(body).encode())
+
+    client = signed_in()
+    address = paste(client, shows("<p>USD 154<p>USD 300"), target="120")
+    assert "Which amount is the price?" in text_of(client.get(address))
+    assert labels.AMOUNT_NOT_DISTINCT in text_of(submit(client, choose(client, address, "$300.00")))
+    assert not FollowedBottle.objects.exists()
+    alert_page = submit(client, choose(client, address, "$154.00")).request["PATH_INFO"]
+    trust()
+    assert next_day() == []
+
+    shows("<p>Decanter USD 99")
+    assert next_day() == []
+    assert AnyOffer.objects.get().lapsed_at
+    assert labels.AMOUNT_IN_DOUBT in text_of(client.get(alert_page))
+
+    shows("<p>USD 119<p>USD 300")
+    [email] = next_day()
+    assert "$119.00" in email
+    assert AnyOffer.objects.get().wine.is_private
+    assert not Listing.objects.exists()

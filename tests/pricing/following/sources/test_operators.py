@@ -1,0 +1,280 @@
+"""An operator follows a shop on the site, or with `manage.py follow_shop`."""
+
+from datetime import timedelta
+from io import StringIO
+from typing import Any
+
+import pytest
+from django.contrib.admin.models import LogEntry
+from django.core.management import CommandError, call_command
+from django.db import connection
+from django.test import Client
+from django.test.utils import CaptureQueriesContext
+from django.urls import reverse
+from django.utils import timezone
+
+from jobs.lib.database import fetch_tuples
+from jobs.worker.process.worker import drain
+from pricing.feeds.credentials import create_key
+from pricing.following.sources.checks import check_source
+from pricing.following.sources.scheduled_jobs import CLAIM_DUE
+from pricing.freshness.missing_prices import find_missing_prices
+from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
+from tests.helpers import cast
+from tests.helpers.catalogues.importing import prices, shelf
+from tests.helpers.pages.html import Page, unindent
+from tests.helpers.pictures.shop import Shop
+from tests.helpers.sources.following import SUBSCRIPTIONS, check, follow
+from tests.pricing.following.sources.conftest import OpenShop, cuvees
+from tests.pricing.test_admin import staff
+from winecellar.demo.stubs.shops import ShopBottle
+
+pytestmark = pytest.mark.django_db(transaction=True)
+
+
+@pytest.mark.slow
+def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open_shop: OpenShop) -> None:
+    shelf(2)
+    shop = open_shop(currency="EUR")
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
+    assert 'id="progress"' in page.content.decode()
+    drain(SUBSCRIPTIONS)
+    url = page.request["PATH_INFO"]
+    text = unindent(client.get(url).text)
+    for expected in (
+        "<td>3</td><td>products, with prices in EUR</td>",
+        "<td>3</td><td>in stock, counting each vintage and size: 2 already in your catalogue, 1 new</td>",
+    ):
+        assert expected in text
+    client.post(url, {"act": "follow", "name": "", "currency": "USD"})
+    assert PriceSource.objects.get().followed_at is None
+    client.post(url, {"act": "follow", "name": "The Corner", "currency": "USD"})
+    drain(SUBSCRIPTIONS)
+    assert list(prices().values()) == ["20.00"] * 3
+    assert Merchant.objects.get().name == "The Corner"
+    assert "end all its offers" in client.get(url).text
+    client.post(url, {"act": "remove"})
+    drain(SUBSCRIPTIONS)
+    assert prices() == {}
+    assert url not in client.get("/shops").text and url in client.get("/shops?removed").text
+    client.post(url, {"act": "follow"})
+    drain(SUBSCRIPTIONS)
+    assert list(prices().values()) == ["20.00"] * 3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("count", "text"), [(1, "1 wine of"), (2, "2 wines of")])
+def test_a_screen_reader_hears_how_many_wines_a_shop_has(
+    client: Client, open_shop: OpenShop, count: int, text: str
+) -> None:
+    follow(open_shop(count=count))
+    staff(client, "view_pricesource")
+    assert text in Page(client.get("/shops").text).words
+
+
+@pytest.mark.slow
+def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    page = client.post(reverse("shop-add"), {"address": open_shop().address}, follow=True)
+    drain(SUBSCRIPTIONS)
+    client.post(page.request["PATH_INFO"], {"act": "discard"})
+    assert not PriceSource.objects.exists()
+    assert not Merchant.objects.exists()
+
+
+@pytest.mark.slow
+def test_the_currency_is_that_of_the_prices(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    shop = open_shop("woocommerce", currency="EUR")
+    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
+    drain(SUBSCRIPTIONS)
+    assert '<option value="EUR" selected>' in client.get(page.request["PATH_INFO"]).content.decode()
+
+
+def test_an_invalid_address_has_its_error_beside_the_field(client: Client, db: None) -> None:
+    staff(client, "add_pricesource", "view_pricesource")
+    page = client.post(reverse("shop-add"), {"address": "ftp://shop.example"})
+    assert "The address must start with https://." in page.content.decode()
+
+
+@pytest.mark.slow
+def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, open_shop: OpenShop) -> None:
+    shelf(1)
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    shop = open_shop(count=2, currency="")
+    shop.bottles.append(ShopBottle("Krug Grande Cuvée Magnum NV", "450.00", "Krug", category="Champagne"))
+    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
+    drain(SUBSCRIPTIONS)
+    text = unindent(client.get(page.request["PATH_INFO"]).text)
+    for expected in (
+        "<td>3</td><td>products</td>",
+        "doesn’t name its currency.",
+        '<small>New: Krug Grande Cuvée NV, Magnum, 1.5\u00a0l</small></td><td class="number">450.00</td>',
+        '<small>Domaine Essai Cuvée 1 2019</small></td><td class="number">20.00</td>',
+    ):
+        assert expected in text
+
+
+def test_the_list_shows_problems_and_the_pages_of_users_are_apart(client: Client, db: None) -> None:
+    PriceSource.objects.create(address="https://shop.example", error="The page was not found (HTTP 404).")
+    for name in ("krug", "salon"):
+        PriceSource.objects.create(address=f"https://shop.example/{name}", kind="page", followed_at=timezone.now())
+    staff(client, "view_pricesource")
+    shops = client.get("/shops").text
+    assert "Can’t be followed" in shops and "The page was not found (HTTP 404)." in shops
+    assert "https://shop.example/krug" not in shops
+    pages = client.get("/shops/pages?address=krug").text
+    assert "https://shop.example/krug" in pages and "salon" not in pages
+
+
+@pytest.mark.slow
+def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "add_pricesource", "change_pricesource")
+    shop = open_shop("pages", count=0)
+    url = client.post("/shops/add", {"address": shop.address}).url
+    drain(SUBSCRIPTIONS)
+    assert "There is no price list here." in client.get(url).text
+    assert "Reading the shop" in client.post(url, {"act": "check"}, follow=True).text
+    shop.system, shop.bottles = "shopify", cuvees(3)
+    drain(SUBSCRIPTIONS)
+    assert "Follow this shop" in client.get(url).text
+
+
+@pytest.mark.slow
+def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
+    client: Client, open_shop: OpenShop
+) -> None:
+    shop = open_shop(count=1)
+    source = follow(shop.address)
+    url = f"/shops/{source.pk}"
+    staff(client, "change_pricesource")
+    assert "may be out of date" in client.post(url, {"act": "pause"}, follow=True).text
+    shop.change(shop.bottles[0].title, price="18.00")
+    shop.requests.clear()
+    PriceSource.objects.update(due_at=timezone.now() - timedelta(days=1))
+    assert fetch_tuples(CLAIM_DUE, {"give_up_after": timedelta(0), "limit": 1}) == []
+    check_source(source.pk)  # one that was queued before
+    assert (shop.paths, list(prices().values())) == ([], ["20.00"])
+    assert not list(find_missing_prices(timezone.now() + timedelta(days=9)))
+    client.post(url, {"act": "resume"})
+    drain(SUBSCRIPTIONS)
+    assert list(prices().values()) == ["18.00"]
+    client.post(url, {"act": "pause"})
+    client.post(url, {"act": "remove"})
+    drain(SUBSCRIPTIONS)
+    assert prices() == {}
+    assert list(LogEntry.objects.order_by("pk").values_list("change_message", flat=True)) == [
+        *("Paused.", "Resumed.", "Paused.", "Stopped.")
+    ]
+
+
+@pytest.mark.slow
+def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "view_pricesource")
+    source = follow(open_shop(count=2).address)
+    early = timezone.now() + timedelta(hours=1)
+    PriceSource.objects.update(early_at=early)
+    client.get("/shops")
+    with CaptureQueriesContext(connection) as one:
+        (row,) = client.get("/shops").context["shops"]
+    assert (row.wines, row.next_check) == (2, PriceSource.objects.get().due_at)
+    cast.alert(wine=Offer.objects.first().wine)
+    follow(open_shop("woocommerce").address)
+    with CaptureQueriesContext(connection) as two:
+        rows = {row.source: row for row in client.get("/shops").context["shops"]}
+    assert (len(rows), rows[source].next_check, len(two)) == (2, early, len(one))
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("", "/shops"), ("add/", "/shops/add"), ("7/change/", "/shops/7"), ("7/", "/shops/7"), ("x/history/", "/shops")],
+)
+def test_the_addresses_in_the_admin_lead_to_the_new_pages(client: Client, old: str, new: str) -> None:
+    assert client.get(f"/admin/pricing/pricesource/{old}").url == new
+
+
+@pytest.mark.slow
+def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "view_pricesource", "view_heldprice")
+    shop = open_shop(count=2)
+    source = follow(shop.address)
+    other = follow(open_shop("woocommerce").address)
+    shop.change("Cuvée 1 2019", price="0.12")
+    check(source)
+    for path in ("/shops", reverse("followed-shop", args=[source.pk])):
+        page = Page(client.get(path).text)
+        assert page.words.count("1 price looks wrong, so it is not online. Review held prices") == 1
+        (link,) = [link["href"] for link in page.all("a") if "heldprice" in link["href"]]
+        assert client.get(link).context["cl"].result_count == 1
+    assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk])).text
+
+
+@pytest.mark.slow
+def test_the_list_mentions_merchants_only_if_one_can_send_prices(client: Client) -> None:
+    staff(client, "view_pricesource", "view_merchant")
+    merchant = cast.merchant()
+    assert "Merchants" not in client.get("/shops").text
+    create_key(merchant=merchant, note="", now=timezone.now())
+    assert "Merchants" in client.get("/shops").text
+
+
+@pytest.mark.slow
+def test_users_and_other_staff_see_no_shops(client: Client) -> None:
+    source = PriceSource.objects.create(address="https://shop.example")
+    pages = [
+        "/shops",
+        "/shops/add",
+        f"/shops/{source.pk}",
+        f"/shops/{source.pk}/wines",
+        "/shops/requested",
+        "/shops/pages",
+    ]
+    client.force_login(cast.person())
+    assert {client.get(page, follow=True).status_code for page in pages} == {403}
+    assert "/shops" not in client.get("/").text
+    staff(client, "view_wine")
+    assert {client.get(page).status_code for page in pages} == {403}
+
+
+def test_staff_who_may_only_look_change_nothing(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "view_pricesource")
+    source = PriceSource.objects.create(address="https://shop.example", kind="shopify")
+    url = reverse("followed-shop", args=[source.pk])
+    assert "Follow this shop" not in client.get(url).content.decode()
+    assert client.post(url, {"act": "follow", "name": "X", "currency": "USD"}).status_code == 403
+
+
+def command(*arguments: str) -> str:
+    out = StringIO()
+    call_command("follow_shop", *arguments, stdout=out, stderr=StringIO())
+    return out.getvalue()
+
+
+@pytest.mark.slow
+def test_the_command_shows_a_preview_and_imports_the_prices(open_shop: OpenShop) -> None:
+    shelf(2)
+    text = command(open_shop().address, "--yes")
+    assert "3 products" in text
+    assert "2 already in your catalogue" in text
+    assert "You now follow this shop." in text
+    assert list(prices().values()) == ["20.00"] * 3
+
+
+def test_the_command_follows_exchange_rates(open_shop: OpenShop, settings: Any) -> None:
+    bank = Shop()
+    settings.ALLOWED_PRIVATE_SERVERS = [bank.host]
+    url = bank.shows("/eurofxref.csv", f"Date,USD,\n{timezone.now().date()},1.1000,\n".encode())
+    assert "You now follow these exchange rates." in command(url, "--yes")
+    bank.close()
+    ExchangeRate.objects.all().delete()
+
+
+def test_the_command_leaves_nothing_behind_if_there_is_no_list(open_shop: OpenShop) -> None:
+    with pytest.raises(CommandError, match="no price list"):
+        command(open_shop("pages", count=0).address, "--yes")
+    with pytest.raises(CommandError, match="Add --yes"):
+        command(open_shop().address)
+    with pytest.raises(CommandError, match="three capital letters"):
+        command("https://shop.example", "--currency", "euro")
+    assert not PriceSource.objects.exists()

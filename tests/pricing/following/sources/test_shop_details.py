@@ -1,0 +1,54 @@
+"""A followed shop gets its name from its page, and a WooCommerce shop its currency from its list."""
+
+import json
+from datetime import timedelta
+
+import pytest
+from django.utils import timezone
+
+from pricing.feeds.strict_json import parse_json
+from pricing.following.shops.woocommerce.webhook import adapt
+from pricing.following.sources.site_name import read_site_name
+from pricing.following.webhooks.intake import record_update
+from pricing.models import Merchant, PriceSource
+from tests.helpers.feeds.shops import woo_product
+from tests.helpers.sources.following import check, follow, quoted
+
+
+@pytest.mark.parametrize(
+    ("path", "head", "name"),
+    [
+        ("/", "<title>Cave d&#8217;Or</title>", "Cave d’Or"),
+        ("/", "<title>\nSaint-Vincent &#8211; Fine wines</title>", "Saint-Vincent"),
+        ("/de/", "<title>Startseite | Weinhaus Abt</title>", "Weinhaus Abt"),
+        ("/", "<title>Buy wine online | Le Tonneau</title>", "Le Tonneau"),
+        ("/reds/", "<title>Red wines - Weinhaus Abt</title>", "Weinhaus Abt"),
+        ("/", '<title>Wines</title><meta content="Abt\'s" property="og:site_name">', "Abt's"),
+        ("/reds/", "<title>Red wines</title>", "le-tonneau.example"),
+        ("/", "<title>Home</title>", "le-tonneau.example"),
+        ("/", "<body><svg><title>Cart</title></svg>", "le-tonneau.example"),
+    ],
+)
+def test_a_shop_is_named_as_it_calls_itself(path, head, name):
+    assert read_site_name(head, f"https://le-tonneau.example{path}") == name
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_webhooks_of_a_followed_woocommerce_are_in_the_currency_of_its_list(open_shop):
+    follow(open_shop("woocommerce", count=1, currency="EUR"))
+    merchant, now = Merchant.objects.get(), timezone.now() + timedelta(seconds=1)
+    headers = {"x-wc-webhook-topic": "product.updated"}
+    document = parse_json(json.dumps(woo_product()).encode())
+    record_update(merchant, adapt(headers, document, currency=merchant.currency, now=now), {}, now)
+    assert "189.00 EUR" in quoted().values()
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(("entered", "currency"), [("", "EUR"), ("CHF", "CHF")])
+def test_a_shop_that_is_followed_already_gets_the_currency_unless_one_was_entered(open_shop, entered, currency):
+    source = follow(open_shop("woocommerce", count=1, currency="EUR"))
+    PriceSource.objects.update(stated={})
+    Merchant.objects.update(currency=entered)
+    assert (check(source).error, Merchant.objects.get().currency) == ("", currency)

@@ -1,0 +1,62 @@
+"""Pins the dependencies of pyproject.toml, with hashes: `make requirements`. `make audit` uses it to find old pins."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from tests import ROOT
+
+UV = Path(sys.executable).with_name("uv")
+DEPLOYED, DJANGO_6 = "requirements.txt", "requirements/django-6.1.txt"
+# What each file pins. The first one decides which versions the others take.
+FILES = {
+    DEPLOYED: ["pyproject.toml", "--extra=channels", "--extra=stripe", "--extra=tracing"],
+    "requirements/demo.txt": ["pyproject.toml", "--extra=demo"],
+    "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
+    "requirements/dev.txt": ["pyproject.toml", "--all-extras", "--group=dev"],
+    "requirements/uv.txt": ["--group=install"],
+    DJANGO_6: ["--group=django-6", "--no-deps"],
+}
+PIN = re.compile(r"^(?P<name>[A-Za-z0-9._-]+)(?:\[.*?\])?==(?P<version>[^\s;\\]+)", re.MULTILINE)
+
+
+def compile_pins(name: str, to: Path) -> None:
+    """Writes the newest versions that fit together. Raises CalledProcessError, with uv's own words in `stderr`."""
+    options = ["--upgrade", "--universal", "--generate-hashes", "--no-strip-extras"]
+    options.append(f"--python-version={'3.12' if name == DJANGO_6 else '3.11'}")
+    options.append("--fork-strategy=fewest")  # the same Django for every Python
+    constraints = [] if name in (DEPLOYED, DJANGO_6) else ["-c", DEPLOYED]
+    command = [UV, "pip", "compile", "-q", "--no-header", "--no-emit-index-url", *options, *constraints]
+    subprocess.run([*command, *FILES[name], "-o", to], cwd=ROOT, check=True, stderr=subprocess.PIPE)
+
+
+def outdated() -> list[str]:
+    """Returns a line for each deployed package that has a newer version. Raises CalledProcessError without an index."""
+    with TemporaryDirectory() as folder:
+        newest = Path(folder) / DEPLOYED
+        compile_pins(DEPLOYED, newest)
+        new = read_pins(newest)
+    old = read_pins(ROOT / DEPLOYED)
+    return [f"{name} {old[name]} → {version}" for name, version in new.items() if old.get(name, version) != version]
+
+
+def read_pins(path: Path) -> dict[str, str]:
+    return {pin["name"]: pin["version"] for pin in PIN.finditer(path.read_text())}
+
+
+def main() -> int:
+    for name in FILES:
+        try:
+            compile_pins(name, ROOT / name)
+        except subprocess.CalledProcessError as error:
+            print(error.stderr.decode(), file=sys.stderr)
+            return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

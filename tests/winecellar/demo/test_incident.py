@@ -1,0 +1,60 @@
+"""Tests the steps of `make demo-incident`, with the workers in this process."""
+
+from collections.abc import Callable
+from datetime import timedelta
+from io import StringIO
+
+import pytest
+from django.db.models import F
+from django.utils import timezone
+from rich.console import Console
+
+from jobs.dead_letters import redrive
+from jobs.models import AuditEntry, DeadLetter, Redrive
+from jobs.worker.process.worker import drain
+from pricing.models import RawBody
+from tests.helpers.cast import merchant
+from tests.jobs.conftest import make_visible
+from winecellar.demo.incident import broken_release
+from winecellar.demo.incident.broken_release import BROKEN
+from winecellar.demo.incident.walkthrough import FAILING, Walkthrough
+from winecellar.demo.report.terminal import TerminalOutput
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events, pytest.mark.promise]
+
+
+class Workers:
+    """Lets workers process messages while the walkthrough waits."""
+
+    def check(self) -> None: ...
+
+    def until(self, condition: Callable[[], bool], **_: float) -> bool:
+        for _ in range(200):
+            if condition():
+                return True
+            drain([*FAILING, "dead-letter-redrive"], seconds=900)  # a busy machine needs minutes for 341
+            make_visible()
+        return False
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("messages", [8, pytest.param(broken_release.MESSAGES, marks=pytest.mark.soak)])
+def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.MonkeyPatch, messages: int) -> None:
+    monkeypatch.setattr("winecellar.demo.incident.walkthrough.MESSAGES", messages)
+    monkeypatch.setattr(redrive, "BATCH_INTERVAL", timedelta(0))  # at any speed of this machine
+    merchant()
+    printed = StringIO()
+    Walkthrough(TerminalOutput(Console(file=printed)), Workers(), "http://127.0.0.1:8010").run()  # type: ignore[arg-type]
+    run = Redrive.objects.get()
+    solved = len(FAILING) * (messages - BROKEN)
+    assert (run.state, run.counts) == ("done", {"applied": solved, "refused": len(FAILING) * BROKEN})
+    assert not DeadLetter.objects.filter(waits_from__lte=timezone.now()).exists()
+    assert [entry.action for entry in AuditEntry.objects.order_by("-id")[:2]] == ["discard", "readapt"]
+    assert not DeadLetter.objects.filter(dead_lettered_at__lt=F("published_at")).exists()
+    assert RawBody.objects.latest("received_at").received_at < DeadLetter.objects.earliest("published_at").published_at
+    text = printed.getvalue()
+    assert "Subject: Dead letters from merchant mch_082 still need a decision" in text
+    dead_letters = len(FAILING) * messages
+    assert f"{dead_letters:,} dead letters need a decision" in text
+    assert f"0 of {dead_letters:,} can be sent" in text
+    assert f"{solved:,} of {dead_letters:,} can be sent" in text

@@ -1,0 +1,354 @@
+"""The previous release and this version run side by side: web servers and workers of both, while prices arrive.
+
+The previous release is taken from git, so the clone needs its history.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from decimal import Decimal
+from pathlib import Path
+from urllib.request import urlopen
+
+import psycopg
+import pytest
+from django.db import connection
+
+from tests import ROOT
+from tests.jobs.processes.conftest import WAIT_TIMEOUT, database_url, wait_until
+from tests.released import PREVIOUS_RELEASE, dumps, unpack_previous_release
+from winecellar.demo.traffic import FeedClient
+from winecellar.demo.traffic.client import SentPrice, write_body
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.soak, pytest.mark.promise]
+NAME = f"rolling_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
+MERCHANT = "mch_rolling"
+TERMS = ["", "case_6", "in_bond", "in_bond,case_6"]
+LIST_OFFERS = f"""
+import json
+from pricing.models import Wine
+from pricing.offers.selectors import load_offers
+
+wine_ids = list(Wine.objects.values_list("pk", flat=True))
+offers = [offer for offer in load_offers(wine_ids).of(*wine_ids) if offer.merchant_id == "{MERCHANT}"]
+print(json.dumps(sorted([offer.wine_id, offer.terms, int(offer.price)] for offer in offers)))
+"""
+
+
+@pytest.fixture
+def url() -> Iterator[str]:
+    """A database of its own, on the tests' server."""
+    base = database_url()
+    with connection.cursor() as cursor:
+        cursor.execute(f"DROP DATABASE IF EXISTS {NAME} WITH (FORCE)")
+        cursor.execute(f"CREATE DATABASE {NAME}")
+    yield base.replace(f"/{connection.settings_dict['NAME']}", f"/{NAME}", 1)
+    with connection.cursor() as cursor:
+        cursor.execute(f"DROP DATABASE IF EXISTS {NAME} WITH (FORCE)")
+
+
+class Merchant(threading.Thread):
+    """Sends one price after the other, on all kinds of terms, to any of the web servers. Remembers the answers."""
+
+    def __init__(self, key: str) -> None:
+        super().__init__(daemon=True)
+        self._key = key
+        self._random = random.Random(1)
+        self.wines: list[str] = []
+        self.ports: list[int] = []
+        self.promised: list[str] = []
+        self.last_prices: dict[tuple[str, str], int] = {}
+        self.complaints: list[str] = []
+        self.done = threading.Event()
+
+    def run(self) -> None:
+        number = 0
+        while not self.done.is_set():
+            number += 1
+            wine, terms = self._random.choice(self.wines), self._random.choice(TERMS)
+            price = 100 + number % 50
+            self._send(write_body([SentPrice(wine, Decimal(price), datetime.now(UTC), terms=terms)]), f"{number}")
+            self.last_prices[wine, terms] = price
+            time.sleep(0.01)
+
+    def _send(self, body: bytes, idempotency_key: str) -> None:
+        """Repeats the request until it has an answer, since a deployment takes servers away in the middle."""
+        deadline = time.monotonic() + WAIT_TIMEOUT
+        while time.monotonic() < deadline:
+            client = FeedClient(host="127.0.0.1", port=self._random.choice(self.ports), key=self._key)
+            try:
+                answer = client.post(body, idempotency_key=idempotency_key)
+            except OSError:
+                time.sleep(0.01)
+                continue
+            finally:
+                client.close()
+            if answer.is_accepted:
+                self.promised += answer.body.get("event_ids", [])
+                return
+            if not answer.is_temporary_error:
+                self.complaints.append(answer.error)
+                return
+        self.complaints.append("no server accepted the price")
+
+    def finish(self) -> None:
+        self.done.set()
+        self.join()
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+class Release:
+    """Its processes, started from its folder."""
+
+    def __init__(self, folder: Path, url: str, logs: Path) -> None:
+        self.folder, self.url, self.logs = folder, url, logs
+        self.environment = {**os.environ, "DATABASE_URL": url, "LOG_LEVEL": "INFO", "EMAIL_URL": "memorymail://"}
+        self.environment.pop("PYTHONPATH", None)
+        self.running: list[subprocess.Popen[bytes]] = []
+
+    def manage(self, *arguments: str) -> str:
+        done = subprocess.run(
+            [sys.executable, "manage.py", *arguments],
+            cwd=self.folder,
+            env=self.environment,
+            capture_output=True,
+            check=False,
+        )
+        assert done.returncode == 0, done.stderr.decode()
+        return done.stdout.decode().strip()
+
+    def list_offers(self) -> list[list[str | int]]:
+        """Returns the wine, terms and price of each offer, as this release reads them."""
+        return json.loads(self.manage("shell", "-v", "0", "-c", LIST_OFFERS))
+
+    def start(self, *command: str, **more: str) -> subprocess.Popen[bytes]:
+        with (self.logs / f"{self.folder.name}-{len(self.running)}.log").open("wb") as log:
+            process = subprocess.Popen(
+                [sys.executable, *command], cwd=self.folder, env={**self.environment, **more}, stdout=log, stderr=log
+            )
+        self.running.append(process)
+        return process
+
+    def work(self) -> None:
+        self.start("manage.py", "run_worker")
+
+    def serve(self) -> int:
+        port = free_port()
+        self.start(
+            "-m", "gunicorn", "winecellar.wsgi", "-c", "winecellar/gunicorn_conf.py",
+            BIND=f"127.0.0.1:{port}", WEB_CONCURRENCY="1",
+        )  # fmt: skip
+        wait_until(lambda: answers(port), what=f"{self.folder.name}'s web server answers")
+        return port
+
+    def end(self) -> list[int]:
+        for process in self.running:
+            process.send_signal(signal.SIGTERM)
+        codes = [process.wait(timeout=WAIT_TIMEOUT) for process in self.running]
+        self.running.clear()
+        return codes
+
+    def log(self) -> str:
+        return "".join(path.read_text() for path in sorted(self.logs.glob(f"{self.folder.name}-*.log")))
+
+
+def answers(port: int) -> bool:
+    try:
+        socket.create_connection(("127.0.0.1", port), timeout=1).close()
+    except OSError:
+        return False
+    return True
+
+
+@pytest.fixture
+def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
+    both = Release(unpack_previous_release(tmp_path), url, tmp_path), Release(ROOT, url, tmp_path)
+    yield both
+    for release in both:
+        for process in release.running:
+            process.kill()
+            process.wait()
+
+
+def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple[Release, Release], url: str) -> None:
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    with psycopg.connect(url, autocommit=True) as database:
+        merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
+        public = "SELECT wine_id FROM pricing_winedocument ORDER BY wine_id"  # the index has no private wines
+        unsold = [wine for (wine,) in database.execute(public)]
+
+        def keep_selling() -> None:
+            """Adds wines, so that each step both creates offers and changes those of the steps before."""
+            merchant.wines += [unsold.pop(), unsold.pop()]
+            goal = len(merchant.promised) + 50
+            wait_until(lambda: len(merchant.promised) >= goal or merchant.complaints, what="50 more prices")
+            assert merchant.complaints == []
+            for port in merchant.ports:
+                with urlopen(f"http://127.0.0.1:{port}/wines/{merchant.wines[-1]}", timeout=WAIT_TIMEOUT) as page:
+                    assert page.status == 200
+
+        def in_history() -> list[str]:
+            query = "SELECT event_id FROM pricing_pricehistory WHERE event_id = ANY(%s)"
+            return sorted(event_id for (event_id,) in database.execute(query, [merchant.promised]))
+
+        def wait_for_history() -> None:
+            promised = set(merchant.promised)
+            wait_until(lambda: promised <= set(in_history()), what="all prices so far are in the history")
+
+        merchant.wines.append(unsold.pop())
+        merchant.ports.append(before.serve())
+        before.work()
+        merchant.start()
+        try:
+            keep_selling()
+            after.manage("migrate", "-v", "0")
+            before.manage("migrate", "-v", "0")  # as when an old host restarts
+            keep_selling()  # the old code alone, on the new schema
+            wait_for_history()
+            after.work()
+            keep_selling()  # both workers
+            new_port = after.serve()
+            merchant.ports.append(new_port)
+            keep_selling()  # both web servers too
+            assert before.end() == [0, 0]
+            merchant.ports = [new_port]
+            keep_selling()
+        finally:
+            merchant.finish()
+
+        assert merchant.complaints == []
+        wait_for_history()
+        assert in_history() == sorted(set(merchant.promised)) == sorted(merchant.promised)
+        assert database.execute("SELECT count(*) FROM jobs_deadletter").fetchone() == (0,)
+    assert after.end() == [0, 0]
+    last_prices = sorted([wine, terms, price] for (wine, terms), price in merchant.last_prices.items())
+    for release in releases:
+        assert release.list_offers() == last_prices
+        assert "Traceback" not in release.log(), release.log()[-3000:]
+
+
+def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_schema(
+    releases: tuple[Release, Release], url: str, tmp_path: Path
+) -> None:
+    """Their SQL names columns and tables that no model has."""
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    price_list = tmp_path / "prices.csv"
+    price_list.write_text("id,title,price,currency\n1,Rivetto Solenne 2019 750ml,31.00,USD\n")
+    before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines")
+    before.manage("import_catalogue", MERCHANT, str(price_list))
+    with psycopg.connect(url, autocommit=True) as database:
+        prices = database.execute("SELECT price_usd FROM pricing_offer WHERE merchant_id = %s", [MERCHANT])
+        assert prices.fetchall() == [(31,)]
+        database.execute("TRUNCATE cellars_night, cellars_valuation")
+        before.manage("value_cellars")
+        assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
+
+
+# Deleting an account visits every table that the release's models know.
+USE_CELLARS = """
+from django.utils import timezone
+from winecellar.accounts.models import User
+from winecellar.accounts.personal_data import erase_account
+from winecellar.cellars.models import Bottle
+from winecellar.deployment.doctor import schema
+
+bottle = Bottle.objects.get(pk=24)
+bottle.consumptions.create(cellar=bottle.cellar, quantity=1, on=timezone.now().date())
+bottle.delete()
+for email in ("alice@mailbox.example", "demo@winecellar.example"):
+    erase_account(user=User.objects.get(email=email))
+for check in (schema.check_columns, schema.check_indexes_and_constraints, schema.check_triggers):
+    print(*(finding.message for finding in check()))
+"""
+
+
+def test_the_previous_release_deletes_bottles_and_accounts_and_finds_its_schema_whole(
+    releases: tuple[Release, Release], url: str
+) -> None:
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
+        # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column hidden_at of pricing_listing. "
+        "This code does not know the column is_lapse of pricing_availability.",
+        "all exist and are valid",
+        "all exist and are enabled",
+    ]
+
+
+# Sends one price for three wines of the release: one that meets a wish, another of that producer, and a vintage of
+# a wine with an alert for any vintage.
+SEND_AND_WORK = """
+from decimal import Decimal
+from django.core import mail
+from django.utils import timezone
+from alerts.cover.searches import save_keys
+from alerts.models import Alert
+from jobs.testing import run_pending
+from pricing.models import Merchant
+from pricing.offers.services import record_observations, withdraw_offers
+from pricing.price_rules import PriceObservation
+
+WINES = ("wn_403e7fa5de75", "wn_409367aae7b3", "wn_903b2ae1eb39")
+
+def sell_out():
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
+
+def send(price):
+    save_keys(list(Alert.objects.filter(wine=None)))
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    for wine_id in WINES:
+        record_observations(
+            merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
+        )
+
+def finish():
+    from alerts.report import waiting
+    waiting.PAUSE *= 0
+    mail.outbox = []
+    names = ("search-index", "alert-matching", "search-alerts", "found-wines", "notification-delivery")
+    while run_pending(*names, delayed=True):
+        pass
+    print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
+    assert not any("Vieilles Vignes" in email.body for email in mail.outbox)
+"""
+
+
+def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscriptions(
+    releases: tuple[Release, Release], url: str
+) -> None:
+    def run(release: Release, steps: str) -> list[str]:
+        output = release.manage("shell", "--no-imports", "-c", SEND_AND_WORK + steps)
+        return [line for line in output.splitlines() if line.startswith("emails:")]
+
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    run(after, "finish(); send(30); run_pending('search-alerts')")
+    run(before, "run_pending('alert-matching')")
+    assert run(after, "finish(); send(29); finish()") == ["emails: 30 30", "emails:"]
+    run(before, "send(20); run_pending('search-alerts')")
+    run(after, "run_pending('alert-matching')")
+    assert run(before, "finish(); sell_out(); finish()") == ["emails: 20 20", "emails:"]
+    # Each release knows of a sell-out that the other has seen, so the return is no news.
+    assert run(after, "send(20); finish(); sell_out(); finish()") == ["emails:", "emails:"]
+    assert run(before, "send(20); finish(); send(15); finish()") == ["emails:", "emails: 15 15"]

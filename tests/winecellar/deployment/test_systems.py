@@ -1,0 +1,32 @@
+"""The site on other systems than Linux. tests/jobs/processes/test_without_fork.py runs its programs as on macOS."""
+
+import subprocess
+import sys
+import tempfile
+
+import psycopg
+import pytest
+
+from winecellar import embedded_postgres
+
+
+@pytest.mark.slow
+def test_the_embedded_postgres_takes_the_next_locale_if_the_first_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(embedded_postgres, "LOCALES", ("xx_XX.UTF-8", *embedded_postgres.LOCALES))
+    with tempfile.TemporaryDirectory() as folder:  # pytest closes `tmp_path` to the user that runs Postgres for root
+        monkeypatch.setenv("WINECELLAR_DIR", folder)
+        cluster = embedded_postgres.Cluster()
+        try:
+            cluster.start()
+            with psycopg.connect(cluster.url("postgres")) as session:
+                assert session.execute("SELECT lower('RHÔNE'), 'Z' < 'a'").fetchone() == ("rhône", True)
+        finally:
+            cluster.stop("immediate")
+
+
+def test_on_windows_a_command_points_to_wsl() -> None:
+    like_windows = "import runpy, sys; sys.modules['fcntl'] = None; runpy.run_path('manage.py', run_name='__main__')"
+    command = [sys.executable, "-c", like_windows, "--help"]
+    done = subprocess.run(command, cwd=embedded_postgres.ROOT, capture_output=True, text=True, check=False)
+    assert done.returncode == 1
+    assert done.stderr == "Winecellar does not run on Windows. Use WSL: https://learn.microsoft.com/windows/wsl/\n"

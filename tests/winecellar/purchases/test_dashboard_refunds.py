@@ -1,0 +1,117 @@
+"""A full refund in the provider's dashboard ends the purchase, and everybody hears of it once."""
+
+from datetime import timedelta
+
+import pytest
+from django.core import mail
+from django.test import Client
+from django.utils import timezone
+
+from jobs.worker.process.worker import drain
+from tests.helpers.purchases.cast import alarms, check_books, state_of, work
+from tests.winecellar.purchases.test_ordered_bottle import shipping_page
+from tests.winecellar.purchases.test_payouts import order, paid
+from tests.winecellar.purchases.test_webhooks import report, send
+from winecellar.demo.stubs.payments_api import PaymentServer
+from winecellar.purchases import services, stock_counts
+from winecellar.purchases.models import Purchase, StockItem
+from winecellar.purchases.state_machine import Event, PurchaseState
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+CANCELLED = ["Cancelled, please don’t ship", "Your refund"]
+
+
+def subjects() -> list[str]:
+    """Returns the emails since the two about the sale."""
+    return sorted(email.subject.partition(":")[0] for email in mail.outbox[2:])
+
+
+def ship(purchase: Purchase) -> Purchase:
+    return services.confirm_shipping(reference=purchase.reference, tracking="1Z", now=timezone.now())
+
+
+def buyers_page(purchase: Purchase) -> str:
+    client = Client()
+    client.force_login(purchase.buyer)
+    return client.get(f"/purchases/{purchase.pk}").text
+
+
+def assert_cancelled(provider: PaymentServer, purchase: Purchase) -> None:
+    assert (state_of(purchase), subjects(), alarms()) == (PurchaseState.REFUNDED, CANCELLED, {})
+    assert ship(purchase).shipped_at is None
+    check_books(provider, bottles={purchase.item_id: 3})
+
+
+def test_before_shipping_it_is_a_cancellation_however_the_webhooks_arrive(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    provider.bank.refund(purchase.intent_id)
+    for event in provider.bank.events[::-1] * 2:
+        send(event)
+    work(waits=True)
+    assert_cancelled(provider, purchase)
+    assert "Our team cancelled this order. We refunded the full amount." in buyers_page(purchase)
+
+
+def test_a_pending_refund_stops_the_shipment_at_once(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    refund = provider.bank.refund(purchase.intent_id, pending=True)
+    send(provider.bank.events[-1])
+    work()
+    assert (state_of(purchase), subjects()) == (PurchaseState.REFUNDING, CANCELLED[:1])
+    provider.bank.end_refund(refund["id"], "succeeded")
+    report(provider)
+    assert_cancelled(provider, purchase)
+    assert len(provider.bank.refunds) == 1
+
+
+def test_a_buyer_who_cancels_at_the_same_time_is_refunded_once(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    provider.bank.refund(purchase.intent_id)
+    services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+    report(provider)
+    assert_cancelled(provider, purchase)
+
+
+def test_the_merchant_hears_of_the_sale_before_its_refund(provider: PaymentServer) -> None:
+    purchase = order(provider)
+    drain(["purchase-payment"])
+    provider.bank.refund(*provider.bank.intents)
+    send(provider.bank.events[-1])
+    drain(["purchase-payment"])
+    assert (state_of(purchase), ship(purchase).shipped_at) == (PurchaseState.NOTIFYING, None)
+    work(waits=True)
+    assert_cancelled(provider, purchase)
+
+
+def test_a_refund_during_the_banks_inquiry_ends_the_hold_as_a_cancellation(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    provider.bank.dispute(purchase.intent_id, "warning_needs_response")
+    report(provider)
+    del mail.outbox[2:]
+    provider.bank.refund(purchase.intent_id)
+    report(provider)
+    provider.bank.dispute(purchase.intent_id, "warning_closed")
+    report(provider)
+    assert_cancelled(provider, purchase)
+
+
+def test_after_shipping_the_bottles_stay_sold_and_a_failed_refund_raises_an_alarm(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    refund = provider.bank.refund(purchase.intent_id)
+    ship(purchase)  # before we hear of the refund
+    work()
+    report(provider)
+    told = ["Refunded to the buyer", "Shipped", "Your refund"]
+    assert (state_of(purchase), subjects(), alarms()) == (PurchaseState.REFUNDED, told, {})
+    assert not any("cancelled" in email.body or "please don’t" in email.body for email in mail.outbox)
+    assert "shipped, and then refunded" in shipping_page(purchase)
+    assert "Our team refunded the full amount." in buyers_page(purchase)
+    item = StockItem.objects.get()
+    assert stock_counts._sold_since({item: purchase.created_at - timedelta(seconds=1)}) == {item.pk: 2}
+    provider.bank.end_refund(refund["id"], "failed")
+    report(provider)
+    assert list(alarms()) == ["purchase-needs-person"]
+    services.intervene(purchase_id=purchase.pk, event=Event.RESUME, by="1", note="n", now=timezone.now())
+    work(waits=True)
+    assert (state_of(purchase), subjects()) == (PurchaseState.REFUNDED, told)
+    check_books(provider, bottles={item.pk: 3})
