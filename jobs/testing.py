@@ -22,7 +22,7 @@ from jobs.scheduler.runner import call_handler
 from jobs.slots import SlotOutcome
 from jobs.subscriptions import load_routes
 from jobs.worker.handler_calls import HANDLER_ERRORS, handler_failed
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 
 __all__ = ["published", "reset", "run_job", "run_pending"]
 

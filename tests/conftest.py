@@ -85,6 +85,20 @@ def _same_jitter() -> Iterator[None]:
         yield
 
 
+@pytest.fixture(autouse=soak.SUITE == "soak")
+def _shuffled_drains(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Lets the soak take subscriptions and keys in any order, as real workers do. Its seed repeats that order."""
+    from jobs.worker.process import draining
+
+    chance, in_order = random.Random(soak.SEED), draining.order_partitions
+
+    def shuffle(*arguments: Any) -> list[Any]:
+        partitions = in_order(*arguments)
+        return chance.sample(partitions, len(partitions))
+
+    monkeypatch.setattr(draining, "order_partitions", shuffle)
+
+
 @pytest.fixture
 def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     """Keeps a new minute from beginning between two pages that a test compares."""

@@ -17,7 +17,7 @@ SELECT {SERVER}, id, {", ".join(LIMITS)}
 FROM (SELECT) server LEFT JOIN jobs_subscription ON num_nonnulls({", ".join(LIMITS)}) > 0
 """  # noqa: S608
 READY_PARTITIONS = f"""
-SELECT id, part, has_due_delayed
+SELECT id, part, has_due_delayed, coalesce(first_due, 0)
 FROM (
     SELECT s.id, p.part, {delays.FIRST_DUE.format(number="n.number")} <= clock_timestamp() AS has_due_delayed, (
         SELECT id FROM jobs_delivery
@@ -37,15 +37,9 @@ WHERE has_due_delayed OR first_due IS NOT NULL
 
 
 class Poll(NamedTuple):
-    """`server`: its identity. `limits`: by id, the subscriptions that an operator has paused or limited."""
-
-    server: str
-    limits: dict[int, Subscription]
-    ready: set[Partition]
-
-
-def ready_partitions(subscriptions: Sequence[int], marks: dict[Partition, int]) -> set[Partition]:
-    return poll_queue(subscriptions, marks).ready
+    server: str  # its identity
+    limits: dict[int, Subscription]  # by id, the subscriptions that an operator has paused or limited
+    ready: dict[Partition, int]  # the id of the oldest delivery that is due; 0 if all have just ended a delay
 
 
 def poll_queue(subscriptions: Sequence[int], marks: dict[Partition, int]) -> Poll:
@@ -60,8 +54,9 @@ def poll_queue(subscriptions: Sequence[int], marks: dict[Partition, int]) -> Pol
         with prefer_index_order():
             read_ready = run_prepared(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
     limited, found = read_limits.fetchall(), read_ready.fetchall()
-    for subscription, part, has_due_delayed in found:
+    for subscription, part, has_due_delayed, _ in found:
         if has_due_delayed:
             delays.release_due(Partition(subscription, part))
     limits = {pk: Subscription(**dict(zip(LIMITS, values, strict=True))) for _, pk, *values in limited if pk}
-    return Poll(limited[0][0], limits, {Partition(subscription, part) for subscription, part, _ in found})
+    ready = {Partition(subscription, part): oldest for subscription, part, _, oldest in found}
+    return Poll(limited[0][0], limits, ready)

@@ -1,8 +1,8 @@
 """Polls for the work of a worker's consumers, and applies the operator's limits.
 
 One thread polls for all consumers of a process, so that an idle subscription costs no statements of its own. A group of
-consumers polls for itself only when that thread does not: in tests and isolated processes, and while the thread fails
-or waits for the database.
+consumers polls for itself only when that thread does not: in isolated processes, and while the thread fails or waits
+for the database.
 """
 
 from __future__ import annotations
@@ -36,6 +36,7 @@ class Poller:
         self.subscriptions = subscriptions
         self.worker_number = 0  # in jobs_process; set before any consumer starts
         self.needs_starting_marks = False  # also set before any consumer starts
+        self.is_drained = False  # then `drain` hands out the partitions, and the clock has no say in their order
         self._horizons: dict[int, Horizon] = {}  # by `partitions.server`
         self._due = self._relies_until = 0.0
         self._lock = threading.Lock()
@@ -51,6 +52,8 @@ class Poller:
         `busy`: there is work already, so the poll may be late by one interval.
         """
         interval = settings.WORKER_POLL_INTERVAL.total_seconds()
+        if self.is_drained:
+            return interval
         pause = random.uniform(interval / 2, interval)  # noqa: S311
         with self._lock:
             moment = time.monotonic()

@@ -15,7 +15,7 @@ from django.core.mail.backends import locmem
 from alerts.deliver.email.compose import compose
 from alerts.models import Alert, Notification, Suppression
 from jobs.models import DeadLetter, Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, merchant, person, price, wine
 from tests.helpers.pages.html import rows
 from winecellar.accounts.models import User

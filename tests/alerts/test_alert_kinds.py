@@ -14,7 +14,7 @@ from alerts import scheduled_jobs, services
 from alerts.decide import candidates
 from alerts.models import Alert, Decision, Notification
 from alerts.services import AlertRefusedError, AlertRequest
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import ExchangeRate, HeldPrice
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
@@ -39,8 +39,7 @@ def add_exchange_rate(days: int, dollars: str, **others: str) -> None:
 
 
 def run_matching() -> None:
-    drain(["price-history"])
-    drain(["alert-matching"])
+    drain(["price-history", "alert-matching"])
 
 
 def list_decisions(one: Alert) -> list[tuple[str, str]]:

@@ -12,7 +12,7 @@ from django.test.utils import CaptureQueriesContext
 
 from alerts.deliver.channels import services
 from alerts.models import Notification
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import NOW, alert, merchant, person, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -8,7 +8,7 @@ import pytest
 
 from alerts.models import Alert, Decision, Notification
 from jobs import maintenance
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation

@@ -14,7 +14,7 @@ from django.utils import timezone
 from alerts.models import Suppression
 from jobs.lib.webhook_signatures import Signed, read_secret, sign
 from jobs.models import DeadLetter
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, person, price
 from tests.helpers.mailers import use_email_backend
 from tests.helpers.pages.html import Page

@@ -14,7 +14,7 @@ from django.utils import timezone
 from alerts.deliver.channels import apprise_services, services
 from alerts.models import Alert, Channel, ChannelDelivery, Notification
 from jobs.models import Breaker, Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.alerts.outage import wait_for_end
 from tests.helpers.alerts.receiver import Receiver, answers, breaks_off, receiving
 from tests.helpers.cast import NOW, alert, person, price

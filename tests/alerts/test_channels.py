@@ -24,7 +24,7 @@ from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.outbox import publish
 from jobs.testing import published
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.alerts.test_apprise_services import answer_with
 from tests.helpers.alerts.receiver import Receiver, answers, receiving, refuse_to_connect, resolve_to
 from tests.helpers.cast import NOW, alert, person, price, wine

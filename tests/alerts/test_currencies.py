@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from alerts.deliver.digest import content, generate
 from alerts.models import Alert, Digest, Notification
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.history import reduction_store
 from pricing.models import ExchangeRate, Reduction
 from pricing.money.amounts import format_money

@@ -21,7 +21,7 @@ from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, unsubscr
 from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.models import Delivery, JobRun, LoggedMessage
 from jobs.scheduler.job import CatchUp, load_schedule
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.alerts.digests import DAY, SLOT, Worth, fell, make, watcher
 from tests.helpers.cast import merchant, person, wine
 from tests.helpers.pages.html import rows

@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from alerts.deliver.digest import content, generate
 from alerts.models import Digest, DigestWeek
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import ExchangeRate, Merchant, Offer, Wine
 from pricing.search import my_producers
 from tests.alerts.test_digest import parts

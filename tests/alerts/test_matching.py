@@ -16,7 +16,7 @@ from jobs import maintenance
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import NOW, alert, merchant, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)

@@ -11,7 +11,7 @@ import pytest
 from alerts.deliver.channels import services
 from alerts.deliver.channels.apprise_services import RefusedServiceError, read_address, send
 from alerts.models import ChannelDelivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from security import safe_http
 from tests.alerts.test_apprise_services import answer_with
 from tests.helpers.alerts.receiver import refuse_to_connect, resolve_to

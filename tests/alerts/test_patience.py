@@ -17,7 +17,7 @@ from alerts.deliver.channels.retry import (
 from alerts.models import ChannelDelivery
 from jobs.lib import database
 from jobs.models import DeadLetter, Incident
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.alerts.test_channel_retry import LIMITS
 from tests.alerts.test_channels import let_waits_pass, receiver
 from tests.alerts.test_provider_outage import provider

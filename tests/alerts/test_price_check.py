@@ -27,7 +27,7 @@ from jobs.models import Breaker, DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.external import executor as external_executor
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Offer
 from tests.helpers.alerts.outage import let_pass, wait_for_end
 from tests.helpers.cast import alert, merchant, price, wine

@@ -22,7 +22,7 @@ from jobs.models import Breaker as BreakerRow
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.external.circuit_breaker import CircuitBreaker, CircuitState
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.alerts.outage import let_pass, mails_to_send, wait_for_end, waiting
 from tests.helpers.cast import alert, price, wine
 

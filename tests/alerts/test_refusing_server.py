@@ -17,7 +17,7 @@ from jobs.incidents import monitor
 from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
 from jobs.worker.external import consumer as external_consumer
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.alerts.outage import let_pass
 from tests.helpers.cast import alert, person, price, wine
 from tests.helpers.mailers import use_email_url

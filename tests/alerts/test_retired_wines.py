@@ -7,7 +7,7 @@ from django.utils import timezone
 
 from alerts import scheduled_jobs
 from alerts.models import Alert
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Wine
 from tests.alerts.test_alert_kinds import make_run
 from tests.helpers.cast import alert, person, wine

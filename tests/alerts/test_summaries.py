@@ -19,7 +19,7 @@ from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notificati
 from jobs.errors import UnknownOutcomeError
 from jobs.messages import Message
 from jobs.models import Breaker
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Offer
 from tests.helpers.alerts.digests import SLOT, fell, fenced, make, watcher
 from tests.helpers.alerts.market import sell

@@ -18,7 +18,7 @@ from django.db import connection
 from jobs.email import transport
 from jobs.models import Breaker, DeadLetter
 from jobs.worker.external import consumer as external_consumer
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers import certificates
 from tests.helpers.alerts.outage import mails_to_send, wait_for_end, waiting
 from tests.helpers.mailers import use_email_url

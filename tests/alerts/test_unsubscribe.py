@@ -18,7 +18,7 @@ from alerts.deliver.email.unsubscribe import (
     unsubscribe_url,
 )
 from alerts.models import Alert, EmailPreference, Notification
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, person, price
 from tests.helpers.pages.html import Page
 from winecellar.accounts.personal_data import export

@@ -56,7 +56,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.scheduler.runner import recover_expired_runs
 from jobs.tasks import atomic, enqueue_many
 from jobs.tasks.api import task
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.corrections import services as corrections
 from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body

@@ -21,7 +21,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage, Subscription
 from jobs.outbox import publish
 from jobs.subscriptions import External, load_routes
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.events import PRICE_CHANGED
 from pricing.feeds.credentials import create_key
 from pricing.models import Offer, PriceHistory

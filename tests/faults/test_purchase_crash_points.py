@@ -21,7 +21,7 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.subscriptions import External, load_routes
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.listings.services import record_prices
 from pricing.models import Offer
 from pricing.names.listed import ListedPrice, read_listing

@@ -24,7 +24,7 @@ from jobs.subscriptions import load_routes
 from jobs.worker import failures
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.partitions import PartitionTracker
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.consumers import make_consumer, turn
 from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects, rows

@@ -22,8 +22,8 @@ from jobs.queue import Partition, leases
 from jobs.queue import months as queue_months
 from jobs.subscriptions import load_routes
 from jobs.worker.consumers import Host, Mode
+from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
-from jobs.worker.process.worker import drain
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, rows
 

@@ -9,8 +9,8 @@ from jobs.lib.database import execute
 from jobs.messages import NewMessage
 from jobs.models import Delivery, Subscription
 from jobs.outbox import publish
-from jobs.queue.ready import ready_partitions
-from jobs.worker.process.worker import drain
+from jobs.queue.ready import poll_queue
+from jobs.worker.process.draining import drain
 from tests.jobs.conftest import effects, rows
 
 TYPES = {"strict": "thing.happened", "loose": "do_loosely", "outside": "do_outside"}
@@ -56,7 +56,7 @@ def test_a_due_message_is_handled_without_reading_the_delayed_ones(send, name, k
     with transaction.atomic():  # the server counts per transaction
         ((before,),) = rows(ROWS_READ)
         drain([name])
-        assert not ready_partitions([Subscription.objects.get(name=name).pk], {})
+        assert not poll_queue([Subscription.objects.get(name=name).pk], {}).ready
         ((after,),) = rows(ROWS_READ)
     assert effects() == due
     assert after - before < MANY / 10
@@ -69,7 +69,7 @@ def test_messages_behind_delayed_ones_of_their_keys_hide_nothing_and_keep_their_
     due = send("other")
     drain(["strict"])
     assert effects() == due
-    assert not ready_partitions([Subscription.objects.get(name="strict").pk], {}), "no poll has to read them again"
+    assert not poll_queue([Subscription.objects.get(name="strict").pk], {}).ready, "no poll has to read them again"
     let_pass(timedelta(days=1))
     drain(["strict"])
     assert effects() == due + first + second

@@ -16,8 +16,8 @@ from jobs.lib.database import in_transaction
 from jobs.models import DeadLetter, Delivery, ProcessedMessage
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.external.consumer import ExternalConsumer
+from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
-from jobs.worker.process.worker import drain
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 

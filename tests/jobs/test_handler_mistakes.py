@@ -14,7 +14,7 @@ from jobs.errors import AwayError, LeaseLostError, PermanentError, ThrottledErro
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
 from jobs.worker.external.effects import Effect
 from jobs.worker.external.executor import _is_to_blame
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs import routes
 from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects, make_visible, rows

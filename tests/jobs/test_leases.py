@@ -9,7 +9,7 @@ from django.db import connection, transaction
 from jobs.models import Delivery, Subscription
 from jobs.processes import registry
 from jobs.queue import ISOLATED, Partition, leases, settle
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects, make_visible, rows
 

@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from jobs import scheduled_jobs
 from jobs.queue import months
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.jobs.conftest import effects, rows
 from tests.jobs.processes.conftest import database_url
 

@@ -13,7 +13,7 @@ from jobs.models import DeadLetter
 from jobs.queue import rates
 from jobs.subscriptions import load_routes
 from jobs.worker.external.consumer import ExternalConsumer
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.test_external import consumer, step

@@ -14,7 +14,7 @@ from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
 from jobs.outbox import Write, publish, publish_with
 from jobs.queue import Partition, batches
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.processes.conftest import database_url, wait_until

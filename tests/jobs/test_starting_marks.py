@@ -5,7 +5,7 @@ import pytest
 from jobs.lib.database import execute
 from jobs.models import Delivery, Subscription
 from jobs.queue import starting_marks
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.consumers import make_consumer, partition
 from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.jobs.conftest import effects

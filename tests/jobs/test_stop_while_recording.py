@@ -11,8 +11,8 @@ from django.db import connection
 from jobs.models import DeadLetter, Delivery
 from jobs.worker import consumers
 from jobs.worker.consumers import Host, Mode
+from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
-from jobs.worker.process.worker import drain
 from jobs.worker.watchdog import Activity
 from tests.helpers.jobs import routes
 from tests.helpers.time_limits import WAIT_TIMEOUT

@@ -43,6 +43,57 @@ def test_it_runs_pending_messages_and_those_that_follow(either, send) -> None:
     assert published("do_outside") == [consequence]
 
 
+@pytest.fixture
+def handled(declare):
+    """Notes the subscription and the number of each message, in the order in which they are handled."""
+    noted = []
+
+    def note_as(name):
+        return lambda messages: noted.extend((name, message.body["seq"]) for message in messages)
+
+    for name in ("strict", "second", "loose"):
+        declare(name, handler=note_as(name))
+    routes.perform_with.append(lambda task: noted.append(("outside", task["seq"])))
+    return noted
+
+
+def test_subscriptions_run_in_the_order_of_the_routes_and_external_ones_last(handled, send) -> None:
+    send("a", type_="do_outside")
+    send("a", type_="do_loosely")
+    send("a")
+    run_pending()
+    assert handled == [("strict", 3), ("second", 3), ("loose", 2), ("outside", 1)]
+
+
+def test_named_subscriptions_run_in_the_order_of_their_names(handled, send) -> None:
+    send("a")
+    run_pending("second", "strict")
+    assert handled == [("second", 1), ("strict", 1)]
+
+
+@pytest.mark.parametrize(("subscription", "type_"), [("strict", "thing.happened"), ("outside", "do_outside")])
+def test_the_older_of_two_keys_runs_first_whatever_their_partitions(handled, send, subscription, type_) -> None:
+    for keys in ("ab", "ba", "ac", "ca", "ad", "da"):
+        send(*keys, type_=type_)
+        assert Delivery.objects.filter(subscription__name=subscription).count() == 2
+        run_pending(subscription)
+    assert [number for _, number in handled] == list(range(1, 13))
+
+
+def test_a_slow_handler_changes_no_order(handled, declare, send, settings) -> None:
+    settings.WORKER_POLL_INTERVAL = timedelta(microseconds=1)  # as if each batch took longer than the interval
+
+    def publish_more(messages):
+        handled.extend(("loose", message.body["seq"]) for message in messages)
+        if len(handled) == 1:
+            send("a")
+
+    declare("loose", handler=publish_more, batch=1)
+    send(*"aaaaaa", type_="do_loosely")
+    run_pending()
+    assert handled == [*(("loose", number) for number in range(1, 7)), ("strict", 7), ("second", 7)]
+
+
 def test_an_outside_effect_sees_the_data_of_the_test_and_keeps_what_it_wrote_before_it_failed(either, send) -> None:
     def rename(task):
         Group.objects.filter(name="before").update(name="after")

@@ -23,7 +23,7 @@ from jobs.messages import NewMessage
 from jobs.models import DeadLetter, LoggedMessage
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import follow_up, publish
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs import routes
 from tests.helpers.jobs.scheduler.under_test import acts
 from tests.helpers.tracing import RecordedSpans, format_traceparent, links, record_spans

@@ -167,7 +167,7 @@ def test_a_poll_for_idle_subscriptions_reads_no_deliveries_of_others(queue_db: N
         execute(fill, [busy])
         execute("ANALYZE jobs_delivery")
         before = fetch_value(read)
-        assert ready.ready_partitions([idle], {}) == set()
+        assert ready.poll_queue([idle], {}).ready == {}
         assert fetch_value(read) == before
-        assert {partition.subscription for partition in ready.ready_partitions([busy, idle], {})} == {busy}
+        assert {partition.subscription for partition in ready.poll_queue([busy, idle], {}).ready} == {busy}
         transaction.set_rollback(True)

@@ -17,9 +17,10 @@ from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.subprocesses import exit_now, require_unix, set_up_processes
 from jobs.processes.supervisor import WORKER, Heartbeat, Program, Supervisor
 from jobs.worker.external.children.handler import ChildLimits
+from jobs.worker.process.draining import drain
 from jobs.worker.process.preloading import import_task_modules, index_urls
 from jobs.worker.process.selection import UnknownNameError, select_subscriptions
-from jobs.worker.process.worker import Worker, drain
+from jobs.worker.process.worker import Worker
 
 
 class Command(ProcessCommand):

@@ -14,7 +14,6 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import Executor
 from functools import partial
 from types import FrameType
 from typing import Any
@@ -32,12 +31,11 @@ from jobs.processes.subprocesses import HURRY_SIGNAL
 from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat
 from jobs.queue import Partition
 from jobs.queue.notifications import Listener
-from jobs.queue.ready import ready_partitions
 from jobs.worker.consumers import Consumer, Host, Mode
 from jobs.worker.external.children.handler import ChildLimits
 from jobs.worker.external.children.process import ChildProcess
 from jobs.worker.poller import PollThread
-from jobs.worker.process.groups import ConsumerGroup, groups, groups_for_drain
+from jobs.worker.process.groups import groups
 from jobs.worker.process.isolation import Isolation
 from jobs.worker.process.reporter_watchdog import ReporterWatchdog
 
@@ -268,44 +266,3 @@ def join(threads: Sequence[threading.Thread], seconds: float, meanwhile: Callabl
             meanwhile()
             thread.join(min(BEAT_SECONDS, left))
     return [thread.name for thread in threads if thread.is_alive()]
-
-
-def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0, pool: Executor | None = None) -> int:
-    """Handles messages in the calling thread until none is available, and returns their number.
-
-    For jobs.testing and `run_worker --until-empty`. It does not wait for retries. Raises TimeoutError after `seconds`.
-    """
-    deadline = time.monotonic() + seconds
-    first, last = groups_for_drain(names, Host(Mode.DRAIN, pool=pool))
-    while _drain_once(first, deadline) or _drain_once(last, deadline):
-        pass
-    for group in (*first, *last):
-        group.close()
-    return sum(group.applied for group in (*first, *last))
-
-
-def _drain_once(all_groups: list[ConsumerGroup], deadline: float) -> bool:
-    """Runs each group that has work until it is idle. Returns whether any claimed something."""
-    if not all_groups:
-        return False
-    subscriptions = [subscription for group in all_groups for subscription in group.subscriptions]
-    ready = {subscription for subscription, _ in ready_partitions(subscriptions, {})}
-    busy = [group for group in all_groups if ready & group.subscriptions.keys()]
-    for group in busy:
-        group.poller.poll(now=True)
-    claimed = [_run_until_idle(group, deadline) for group in busy]
-    return any(claimed)
-
-
-def _run_until_idle(group: ConsumerGroup, deadline: float) -> bool:
-    """Runs the group's only consumer until it is idle. Returns whether it claimed anything."""
-    (consumer,) = group.consumers
-    before = consumer.claimed
-    while True:
-        if time.monotonic() > deadline:
-            raise TimeoutError("the queue did not empty in time")
-        wait = consumer.run_once()
-        if wait and consumer.is_idle():
-            return consumer.claimed > before
-        if wait:
-            group.partitions.wait_for_work(min(wait, 0.1))

@@ -10,7 +10,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Merchant
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
@@ -76,8 +76,7 @@ def ask(target=None, *, of=None, owner="alice", currency="EUR", **options):
 
 def emails():
     """Lets the workers catch up, and returns the emails since the last call."""
-    for name in SUBSCRIPTIONS:
-        drain([name])
+    drain(SUBSCRIPTIONS)
     sent, mail.outbox = mail.outbox, []
     return sent
 

@@ -9,7 +9,7 @@ from typing import Any
 from django.db import connection
 
 from jobs.models import Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, merchant, price, wine
 
 

@@ -14,7 +14,7 @@ from django.utils import timezone
 
 from jobs.incidents.alarms import Condition
 from jobs.models import Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Merchant
 from tests.helpers import cast
 from winecellar.accounts.models import User

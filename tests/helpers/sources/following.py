@@ -7,7 +7,7 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from jobs.models import Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.following.sources import services
 from pricing.models import FetchHost, Offer, PriceSource
 from winecellar.demo.stubs.shops import LocalShop

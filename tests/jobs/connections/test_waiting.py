@@ -19,8 +19,8 @@ from jobs.scheduler.runner import RunResult, execute_run
 from jobs.tasks import no_connection_wait
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.external import connection_shortage
+from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
-from jobs.worker.process.worker import drain
 from tests.helpers.jobs.tasks.examples import query_as
 from tests.jobs.conftest import Publish, make_visible
 from tests.jobs.connections.conftest import allow

@@ -24,7 +24,7 @@ from jobs.models import DeadLetter, PastDelivery, Subscription
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import publish
 from jobs.queue import ledger
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import Publish, make_visible
 from tests.jobs.test_settlement import fail_on

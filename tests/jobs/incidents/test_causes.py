@@ -19,7 +19,7 @@ from jobs.incidents.runbooks import all_alarms
 from jobs.lib import database
 from jobs.lib.time_format import utc
 from jobs.models import AuditEntry, Breaker, DeadLetter, Incident
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.jobs.incidents.conftest import WatchedSite
 from tests.jobs.incidents.test_monitor import add_dead_letter
 

@@ -11,7 +11,7 @@ from jobs.incidents.downtime import notice_downtime
 from jobs.lib import database
 from jobs.models import Incident, JobRun, ScheduledJob
 from jobs.scheduler import cron
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, known_since, only, schedule, scheduler
 
 __all__ = ["schedule"]

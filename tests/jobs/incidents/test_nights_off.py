@@ -13,7 +13,7 @@ from jobs.lib import database
 from jobs.messages import NewMessage
 from jobs.models import Breaker, DeadLetter, Incident, IncidentNotification
 from jobs.worker.failures import dead_letter_unpublished
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.alerts.digests import fenced
 from tests.helpers.downtimes import stay_off, stay_on
 from tests.jobs.incidents.test_downtime import check_after

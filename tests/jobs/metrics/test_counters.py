@@ -20,7 +20,8 @@ from jobs.lib import database
 from jobs.metrics import queue_sampler, reporter
 from jobs.metrics.counters import worker_counters
 from jobs.models import Delivery, Minute, Occurrence, Process, Sampler, Subscription
-from jobs.worker.process.worker import Worker, drain
+from jobs.worker.process.draining import drain
+from jobs.worker.process.worker import Worker
 from tests.helpers.jobs import routes
 from tests.jobs.conftest import effects, rows
 from tests.jobs.metrics.conftest import pass_time

@@ -12,8 +12,8 @@ from jobs.queue import Partition, batches
 from jobs.queue.scans import ScanResult
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
-from jobs.worker.process.worker import drain
 from tests.helpers.jobs import routes
 from tests.helpers.jobs.consumers import turn
 from tests.jobs.conftest import effects, queue_db, rows, send

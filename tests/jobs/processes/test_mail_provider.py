@@ -13,7 +13,7 @@ import pytest
 
 from alerts.models import Notification
 from jobs.models import DeadLetter, Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import PriceHistory
 from tests.helpers.cast import alert, merchant, price, wine
 from tests.jobs.processes.conftest import Processes, wait_until

@@ -22,7 +22,7 @@ from jobs.task_list.filters import TaskFilter
 from jobs.task_list.services import TaskRequest
 from jobs.tasks import cancel
 from jobs.testing import run_job
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import echo, return_odd_values, write, write_atomic
 from tests.helpers.jobs.tasks.pages import Staff, both_kinds, fail, text_of

@@ -17,7 +17,7 @@ from jobs.tasks import atomic
 from jobs.tasks.api import InvalidTask, TaskResultDoesNotExist
 from jobs.tasks.backend import QueueBackend
 from jobs.testing import run_job, run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import WRITERS, echo, task, write, write_atomic
 from tests.jobs.conftest import effects, make_visible

@@ -22,7 +22,7 @@ from jobs.task_list.filters import TaskFilter
 from jobs.task_list.services import TaskRequest
 from jobs.tasks import backend, enqueue_many
 from jobs.testing import run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import echo, write, write_atomic

@@ -15,7 +15,7 @@ from jobs.models import DeadLetter, Delivery, Redrive, TaskRecord
 from jobs.queue import leases
 from jobs.tasks import CancelOutcome, cancel, store
 from jobs.testing import run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import write, write_atomic

@@ -16,7 +16,7 @@ from jobs.models import DeadLetter, Delivery, TaskRecord
 from jobs.tasks import handlers, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.testing import run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import WRITERS, write, write_atomic
 from tests.jobs.conftest import effects, make_visible, rows

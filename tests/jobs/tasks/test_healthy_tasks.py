@@ -20,7 +20,7 @@ from jobs.queue import Partition, leases, settle
 from jobs.tasks import enqueue_many, handlers
 from jobs.tasks.backend import QueueBackend
 from jobs.worker.external import connection_shortage
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import write
 from tests.jobs.conftest import effects, make_visible

@@ -10,7 +10,7 @@ from jobs.queue import leases, settle
 from jobs.tasks import atomic, cancel, enqueue_many, one_at_a_time, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.tasks.bookkeeping import note_starts
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.consumers import partition
 from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.helpers.jobs.tasks import examples

@@ -16,7 +16,7 @@ from jobs.queue import Partition, leases
 from jobs.tasks import atomic, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.testing import run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import task, write, write_atomic, write_once
 from tests.jobs.conftest import effects, make_visible

@@ -13,7 +13,7 @@ from jobs.models import Delivery
 from jobs.queue import Partition, batches, leases, markers, priorities
 from jobs.queue.declared import subscription_ids
 from jobs.queue.scans import Scan
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import write, write_atomic

@@ -10,7 +10,7 @@ from django.utils import timezone
 from jobs.models import Delivery, UniqueTaskKey
 from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import count_effects, count_effects_atomic, greet, write

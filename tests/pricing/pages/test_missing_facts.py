@@ -8,7 +8,7 @@ from django.core import mail
 from django.db import transaction
 from django.test import Client
 
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import Wine
 from pricing.names.display_names import with_producer
 from pricing.offers import services as offers

@@ -10,7 +10,7 @@ from django.core import mail
 from django.core.cache import cache
 from django.test import Client
 
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import person
 from tests.helpers.schemas.published import every_event_is_of_its_schema  # noqa: F401
 from winecellar.accounts.models import User

@@ -10,7 +10,7 @@ from django.core.management import CommandError, call_command
 from django.test import Client
 
 from jobs.models.dead_letters import AuditEntry
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers import cast
 from winecellar.accounts.models import User
 

@@ -14,7 +14,7 @@ from django.utils import timezone
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery
 from jobs.outbox import publish
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, price
 from tests.winecellar.accounts.conftest import mails
 from winecellar.accounts.models import AccountMail, User

@@ -20,7 +20,7 @@ from django.test import Client
 
 from alerts.models import Alert, Decision, Notification
 from jobs.models import DeadLetter, Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import ADDRESS, alert, merchant, person, price, wine, with_app
 from tests.helpers.pages.html import Page
 from tests.helpers.purchases.cast import buyer, stock

@@ -13,7 +13,7 @@ from django.utils import timezone
 from alerts import labels
 from alerts.models import Alert
 from jobs.models import Delivery, LoggedMessage
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import alert, person, price, wine
 from tests.helpers.pages.html import Page
 from tests.winecellar.accounts.conftest import PASSWORD, link_in, mails

@@ -11,7 +11,7 @@ from rich.console import Console
 
 from jobs.dead_letters import redrive
 from jobs.models import AuditEntry, DeadLetter, Redrive
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.models import RawBody
 from tests.helpers.cast import merchant
 from tests.jobs.conftest import make_visible

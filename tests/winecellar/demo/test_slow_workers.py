@@ -11,7 +11,7 @@ from django.db.models import F
 
 from alerts.models import Alert, Notification
 from jobs.testing import run_pending
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW, alert, merchant, wine

@@ -17,7 +17,7 @@ from django.utils import timezone
 
 from alerts.deliver.channels import services, telegram
 from alerts.models import Alert, Channel, EmailPreference
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests import ROOT
 from tests.alerts.test_telegram import TOKEN, key_on_page, sends
 from tests.helpers.cast import NOW, alert, merchant, person, price, wine

@@ -15,7 +15,7 @@ from alerts.pasted import upkeep
 from jobs.queue import months
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_job
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.catalogues import staging
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts

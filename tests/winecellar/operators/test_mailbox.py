@@ -7,7 +7,7 @@ import pytest
 from django.core import mail
 from django.utils import timezone
 
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.browser.site import free_port
 from tests.helpers import cast
 from tests.helpers.mailers import use_email_url

@@ -7,7 +7,7 @@ from django.core import mail
 from django.test import Client
 from django.utils import timezone
 
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.purchases.cast import alarms, check_books, state_of, work
 from tests.winecellar.purchases.test_ordered_bottle import shipping_page
 from tests.winecellar.purchases.test_payouts import order, paid

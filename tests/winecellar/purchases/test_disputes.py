@@ -12,7 +12,7 @@ from django.test import Client
 from django.utils import timezone
 
 from jobs.models import Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.purchases.cast import alarms, later, state_of, upkeep_now, wipe, work
 from tests.winecellar.purchases.test_payouts import cancel, merchant_holds, order, paid
 from tests.winecellar.purchases.test_saga import as_message

@@ -16,7 +16,7 @@ from django.utils import timezone
 
 from alerts.models import PendingAlert
 from jobs.scheduler.job import load_schedule
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import person
 from tests.helpers.purchases.cast import buy, buyer, check_books, later, state_of, stock, upkeep_now, work
 from tests.helpers.time_limits import WAIT_TIMEOUT

@@ -13,7 +13,7 @@ from django.utils import timezone
 
 from jobs.messages import Message
 from jobs.models import DeadLetter, Delivery, LoggedMessage
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.events import PRICE_CHANGED
 from tests.helpers.purchases.cast import (
     at_once,

@@ -13,7 +13,7 @@ from django.test import Client
 from django.utils import timezone
 
 from jobs.testing import run_job
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.cast import person, wine
 from tests.helpers.purchases.cast import buy, buyer, check_books, state_of, stock, work
 from tests.winecellar.purchases.test_pages import read, signed_in

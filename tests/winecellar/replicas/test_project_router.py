@@ -6,7 +6,7 @@ import pytest
 from django.core.management import call_command
 
 from jobs.models import Redrive, Subscription
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.jobs.conftest import effects, queue_db
 from tests.winecellar.replicas.conftest import ALIAS

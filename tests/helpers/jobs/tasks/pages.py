@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import write, write_atomic
 from tests.jobs.conftest import make_visible

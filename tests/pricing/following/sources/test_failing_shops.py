@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.testing import run_job
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.feeds.arrivals import record_arrival
 from pricing.models import AnyOffer, CatalogueFile, PriceSource
 from pricing.stockists import list_all_stockists

@@ -17,7 +17,7 @@ from jobs.dead_letters.selectors import load_details
 from jobs.event_history.selectors import load_event_history
 from jobs.models import DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.catalogues import files, importer
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts

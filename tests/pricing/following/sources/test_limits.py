@@ -12,7 +12,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.catalogues import importer, leases
 from pricing.fetching import shopify_pace
 from pricing.fetching.client import FetchError

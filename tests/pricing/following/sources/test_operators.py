@@ -14,7 +14,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.feeds.credentials import create_key
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.scheduled_jobs import CLAIM_DUE

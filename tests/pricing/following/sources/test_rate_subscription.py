@@ -8,7 +8,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.hooks import list_alert_currencies
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from pricing.currencies.old_rates import find_old_rates
 from pricing.following.sources.rates import check_rates
 from pricing.models import ExchangeRate, PriceSource
