@@ -5,7 +5,7 @@ VENV   := .venv
 ifneq ($(filter-out 5.2,$(DJANGO)),)
 VENV   := var/django-$(DJANGO)
 OTHER_DJANGO := requirements/django-$(DJANGO).txt
-override PYTHON := $(shell for python in $(PYTHON) python3.13 python3.12 ~/.pyenv/versions/3.1[23]*/bin/python; do \
+override PYTHON := $(shell for python in $(PYTHON) python3.15 python3.14 python3.13 python3.12 ~/.pyenv/versions/3.1[2-5]*/bin/python; do \
   $$python -c 'import sys; sys.exit(sys.version_info < (3, 12))' 2>/dev/null && echo $$python && break; done)
 $(if $(PYTHON),,$(error Django $(DJANGO) needs Python 3.12 or later. Name one with PYTHON=))
 endif
@@ -16,33 +16,20 @@ DEMO   := $(VENV)/.installed-demo
 JOBS   ?= 3
 # Let processes share bytecode. Otherwise each one would recompile all libraries.
 unexport PYTHONDONTWRITEBYTECODE
-# Where .ci/install unpacks promtool.
-export PATH := $(PATH):$(CURDIR)/var/promtool/usr/bin
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 16
 
-PIP = $(BIN)/python -m pip $(FROM_PINS)
-FROM_PINS = --disable-pip-version-check install --no-deps --require-hashes -r
-# uv is several times as fast as pip. Only pip reads pip's configuration, which may name another package index.
-install-pinned = $(BIN)/uv pip install --python $(BIN)/python --no-deps --require-hashes -r $(1) || $(PIP) $(1)
+INSTALL = PYTHON="$(PYTHON)" VENV=$(VENV) COMMAND="make $(MAKECMDGOALS)$(if $(DJANGO), DJANGO=$(DJANGO))" sh requirements/install.sh
 
-$(BIN)/uv: requirements/uv.txt
-	@echo "Creating the virtualenv $(VENV) …"
-	@test -x $(BIN)/python || $(PYTHON) -m venv --without-pip $(VENV)
-	@$(PYTHON) -m pip --python $(BIN)/python $(FROM_PINS) requirements/uv.txt --no-compile || \
-	  ($(BIN)/python -m ensurepip && $(PIP) requirements/uv.txt)
+$(DEMO): requirements/demo.txt
+	@$(INSTALL) requirements/demo.txt
 	@touch $@
 
-$(DEMO): requirements/demo.txt | $(BIN)/uv
-	@echo "Installing what the demo needs …"
-	@$(call install-pinned,requirements/demo.txt)
-	@touch $@
-
-$(STAMP): requirements/dev.txt $(OTHER_DJANGO) | $(BIN)/uv
-	@echo "Installing the application with all tools …"
-	@$(call install-pinned,requirements/dev.txt)
-	@$(if $(OTHER_DJANGO),$(call install-pinned,$(OTHER_DJANGO)))
+$(STAMP): requirements/dev.txt requirements-labels.txt $(OTHER_DJANGO)
+	@$(INSTALL) requirements/dev.txt
+	@$(INSTALL) --optional requirements-labels.txt
+	@$(if $(OTHER_DJANGO),$(INSTALL) $(OTHER_DJANGO))
 	@touch $(DEMO) $@
 
 install: $(STAMP)  ## create the virtualenv and install all pinned packages
@@ -61,10 +48,10 @@ test: $(STAMP)  ## run all checks and the quick tests; SUITE=ci adds those of CI
 soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area
 	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) $(RUN_TESTS)
 
-test-all: $(STAMP)  ## run everything on Django 5.2 and 6.1, or on DJANGO= alone, without a deadline; a skip fails
+test-all: $(STAMP)  ## run everything without a deadline, then CI's suite on Django 6.1; with DJANGO=, everything on that version
 ifeq ($(DJANGO),)
 	@$(MAKE) --no-print-directory test-all DJANGO=5.2; first=$$?; \
-	  $(MAKE) --no-print-directory test-all DJANGO=6.1 && exit $$first
+	  $(MAKE) --no-print-directory test SUITE=ci DJANGO=6.1 && exit $$first
 else
 	@echo "Running everything on Django $(DJANGO) …"
 	@SUITE=all $(RUN_TESTS) $(if $(OTHER_DJANGO),-m "not own_django")
@@ -77,7 +64,8 @@ format: $(STAMP)  ## format the code and indent the templates
 	@$(BIN)/ruff format . && $(BIN)/ruff check --fix .
 	@$(BIN)/python -m tests.tools.templates
 
-requirements: $(BIN)/uv  ## upgrade all pinned packages, with hashes
+requirements:  ## upgrade all pinned packages, with hashes
+	@$(INSTALL)
 	@$(BIN)/python -m tests.tools.pins
 
 audit: $(STAMP)  ## write the SBOM, warn about outdated packages, fail on known vulnerabilities
@@ -95,11 +83,13 @@ chaos: $(STAMP)  ## inject failures for SECONDS=90 with SEED=1 at RATE=400 messa
 pictures: $(STAMP)  ## regenerate the manual's screenshots and the bottle images for emails
 	@$(BIN)/python -m tests.browser.screenshots
 
-stop: $(DEMO)  ## stop the embedded Postgres servers
-	@$(BIN)/python -m winecellar.embedded_postgres stop
-	@WINECELLAR_PG_NAME=postgres-test $(BIN)/python -m winecellar.embedded_postgres stop
-	@WINECELLAR_PG_NAME=demo $(BIN)/python -m winecellar.embedded_postgres stop
-	@WINECELLAR_PG_NAME=demo-incident $(BIN)/python -m winecellar.embedded_postgres stop
+stop:  ## stop the embedded Postgres servers
+	@for running in "$${WINECELLAR_DIR:-var}"/*/postmaster.pid; do \
+	  test -e "$$running" || continue; \
+	  server=$$(basename "$$(dirname "$$running")"); \
+	  WINECELLAR_PG_NAME=$${server%-*} WINECELLAR_PG_MAJOR=$${server##*-} $(BIN)/python -m winecellar.embedded_postgres stop || \
+	    { echo "Could not stop the Postgres $$server. Run: make install stop" >&2; exit 1; }; \
+	done
 
 clean: stop  ## remove the virtualenv and all local data
 	rm -rf $(VENV) var staticfiles

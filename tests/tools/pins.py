@@ -12,12 +12,14 @@ from tests import ROOT
 
 UV = Path(sys.executable).with_name("uv")
 DEPLOYED, DJANGO_6 = "requirements.txt", "requirements/django-6.1.txt"
-# What each file pins. The first one decides which versions the others take.
+DEPLOYED_EXTRAS = ["--extra=channels", "--extra=stripe", "--extra=tracing"]
+# What each file pins. The first one decides which versions the others take. The extra “labels” is in no other file,
+# since some platforms have no wheels for it.
 FILES = {
-    DEPLOYED: ["pyproject.toml", "--extra=channels", "--extra=stripe", "--extra=tracing"],
+    DEPLOYED: ["pyproject.toml", *DEPLOYED_EXTRAS],
     "requirements/demo.txt": ["pyproject.toml", "--extra=demo"],
     "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
-    "requirements/dev.txt": ["pyproject.toml", "--all-extras", "--group=dev"],
+    "requirements/dev.txt": ["pyproject.toml", *DEPLOYED_EXTRAS, "--extra=demo", "--group=dev"],
     "requirements/uv.txt": ["--group=install"],
     DJANGO_6: ["--group=django-6", "--no-deps"],
 }
