@@ -15,7 +15,7 @@ from hypothesis.internal.conjecture import providers
 
 from tests.helpers import offline, soak, time_limits
 
-pytest_plugins = ["tests.helpers.suites", "tests.helpers.outcomes"]
+pytest_plugins = ["tests.helpers.suites", "tests.helpers.outcomes", "tests.helpers.results"]
 # No time limits, which a busy machine would exceed. Only the long tests try other examples in each run.
 hypothesis_settings.register_profile(
     "tests",
@@ -54,9 +54,12 @@ def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
     return argname if isinstance(val, bytes) and b"\0" in val else None
 
 
-def pytest_runtest_setup() -> None:
+def pytest_runtest_setup(item: pytest.Item) -> None:
     from jobs.lib.database import outage
+    from winecellar.cellars.photos import reader
 
+    if item.get_closest_marker("labels") and not reader.IS_INSTALLED:
+        pytest.skip("the extra “labels” is not installed")
     outage.forget()  # or the next request would look whether it is over
 
 

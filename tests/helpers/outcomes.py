@@ -27,7 +27,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
 
 def _has_to_run(item: pytest.Item) -> bool:
     if soak.SUITE == "ci":
-        return item.get_closest_marker("promise") is not None
+        return any(item.get_closest_marker(name) for name in ("promise", "labels"))
     return soak.SUITE == "all" and item.get_closest_marker("may_skip") is None
 
 

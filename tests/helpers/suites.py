@@ -36,6 +36,12 @@ def pytest_configure(config: pytest.Config) -> None:
     config.option.markexpr = OF_AN_AREA if names_an_area and soak.SUITE == "test" else SUITES[soak.SUITE]
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Leaves out a file that has only a long test, since each process would take a second to import its library."""
+    leaves_out_long_tests = config.option.markexpr in (SUITES["test"], SUITES["ci"], OF_AN_AREA)
+    return True if leaves_out_long_tests and collection_path.name == "test_schemathesis.py" else None
+
+
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     _mark_further_cases(items)

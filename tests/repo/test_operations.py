@@ -132,10 +132,14 @@ def test_the_rules_of_a_project_without_runbooks_name_those_of_the_queue(setting
     assert folders == {"jobs/runbooks"}
 
 
+def find_promtool() -> str:
+    unpacked = ROOT / "var/promtool/usr/bin"  # by .ci/install
+    found = shutil.which("promtool") or shutil.which("promtool", path=unpacked)
+    return found or pytest.skip("promtool is not installed (Debian: prometheus)")
+
+
 def test_prometheus_itself_takes_the_rules() -> None:
-    promtool = shutil.which("promtool")
-    if promtool is None:
-        pytest.skip("promtool is not installed (Debian: prometheus)")
+    promtool = find_promtool()
     done = subprocess.run(
         [promtool, "check", "rules", MONITORING / "alerts.yml"], capture_output=True, text=True, timeout=60, check=False
     )
@@ -143,9 +147,7 @@ def test_prometheus_itself_takes_the_rules() -> None:
 
 
 def test_prometheus_itself_reads_what_is_exported() -> None:
-    promtool = shutil.which("promtool")
-    if promtool is None:
-        pytest.skip("promtool is not installed (Debian: prometheus)")
+    promtool = find_promtool()
     done = subprocess.run(
         [promtool, "check", "metrics"],
         input=prometheus.render_metrics(a_full_reading()),
@@ -198,9 +200,7 @@ def test_prometheus_notices_a_silent_monitor_which_cannot_say_so(tmp_path: Path)
 
 def run_promtool(folder: Path, series: list[dict[str, str]], expected: list[dict[str, Any]]) -> None:
     """Evaluates the rules as Prometheus does, and compares the alerts."""
-    promtool = shutil.which("promtool")
-    if promtool is None:
-        pytest.skip("promtool is not installed (Debian: prometheus)")
+    promtool = find_promtool()
     rules = yaml.safe_load((MONITORING / "alerts.yml").read_text())
     for rule in (rule for group in rules["groups"] for rule in group["rules"]):
         del rule["annotations"]

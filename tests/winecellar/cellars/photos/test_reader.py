@@ -4,9 +4,7 @@ import io
 import subprocess
 import sys
 
-import pillow_heif
 import pytest
-import zxingcpp
 from django.core.management import CommandError, call_command
 from PIL import ExifTags, Image
 
@@ -15,12 +13,14 @@ from tests.helpers.cellars.photos.cast import BLANK, as_file, indexed
 from winecellar.cellars.photos import reader
 from winecellar.demo.label import SAMPLE_LABEL, draw_label
 
+pytestmark = pytest.mark.labels
 TURNED_LEFT = 6  # a camera's note that the picture must be turned clockwise
-
-pillow_heif.register_heif_opener()
 
 
 def from_phone(picture, file_format):
+    import pillow_heif
+
+    pillow_heif.register_heif_opener()
     exif = Image.Exif()
     exif[ExifTags.Base.Orientation] = TURNED_LEFT
     exif[ExifTags.Base.Make] = "Alice's phone"
@@ -69,6 +69,8 @@ def test_a_photo_that_needs_too_much_memory_is_refused(monkeypatch):
 
 @pytest.mark.slow
 def test_a_label_and_its_barcode_are_read_on_their_side_and_the_picture_has_no_metadata():
+    import zxingcpp
+
     label = draw_label(SAMPLE_LABEL)
     code = zxingcpp.create_barcode("4006381333931", zxingcpp.BarcodeFormat.EAN13).to_image(scale=3)
     label.paste(Image.fromarray(code), (280, 1020))
