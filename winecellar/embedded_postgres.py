@@ -36,7 +36,7 @@ from winecellar.postgres_processes import has_server_processes, is_server_proces
 
 ROOT = Path(__file__).resolve().parent.parent
 SUPERUSER = "postgres"
-MAX_SOCKET_DIR = 90  # characters: a Unix socket's path has at most 107 on Linux, with "/.s.PGSQL.5432"
+MAX_SOCKET_DIR = 90  # bytes: a Unix socket's path has at most 107 on Linux, with "/.s.PGSQL.5432"
 # Postgres refuses to run as root, so root starts it as the first of these users that exists.
 UNPRIVILEGED = ("postgres", "nobody")
 START_SECONDS = 60  # for a server that does not answer at all, and for stopping
@@ -136,9 +136,10 @@ class Cluster:
 
     @property
     def socket_dir(self) -> Path:
-        if len(str(self.data)) <= MAX_SOCKET_DIR and "," not in str(self.data):  # libpq separates hosts by commas
+        path = bytes(self.data)
+        if len(path) <= MAX_SOCKET_DIR and b"," not in path:  # libpq separates hosts by commas
             return self.data
-        digest = hashlib.sha256(str(self.data).encode()).hexdigest()[:12]
+        digest = hashlib.sha256(path).hexdigest()[:12]
         return Path(tempfile.gettempdir()) / f"winecellar-{digest}"
 
     def url(self, database: str = "winecellar", *, role: str = SUPERUSER) -> str:

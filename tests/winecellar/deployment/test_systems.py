@@ -24,6 +24,20 @@ def test_the_embedded_postgres_takes_the_next_locale_if_the_first_is_missing(mon
             cluster.stop("immediate")
 
 
+@pytest.mark.slow
+def test_the_embedded_postgres_starts_in_a_folder_whose_name_has_more_bytes_than_letters(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        monkeypatch.setenv("WINECELLAR_DIR", f"{folder}/{'погреб' * 7}")
+        cluster = embedded_postgres.Cluster()
+        try:
+            cluster.start()
+            assert cluster.is_running()
+        finally:
+            cluster.stop("immediate")
+
+
 def test_on_windows_a_command_points_to_wsl() -> None:
     like_windows = "import runpy, sys; sys.modules['fcntl'] = None; runpy.run_path('manage.py', run_name='__main__')"
     command = [sys.executable, "-c", like_windows, "--help"]
