@@ -32,6 +32,7 @@ from urllib.parse import quote
 
 import platformdirs
 
+from winecellar.config import shell
 from winecellar.postgres_processes import has_server_processes, is_server_process
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -216,7 +217,7 @@ class Cluster:
 
     def _ping(self) -> int:
         command = [str(self.bin / "pg_isready"), "-q", "-h", str(self.socket_dir)]
-        return subprocess.run(command, stdin=subprocess.DEVNULL, check=False).returncode
+        return subprocess.run(command, stdin=subprocess.DEVNULL, env=_program_environment(), check=False).returncode
 
     def read_pid(self) -> int | None:
         try:
@@ -277,7 +278,7 @@ class Cluster:
                 stdout=output,
                 stderr=subprocess.STDOUT,
                 cwd="/",
-                env={**os.environ, "LC_ALL": "C"},  # the user's locale may be missing, and on macOS it has to be set
+                env=_program_environment(),
                 user=user.pw_uid if user else None,
                 group=user.pw_gid if user else None,
                 extra_groups=[] if user else None,
@@ -300,6 +301,12 @@ class Cluster:
                 if not parent.stat().st_mode & stat.S_IXOTH:
                     parent.chmod(parent.stat().st_mode | stat.S_IXOTH)
         os.chown(folder, user.pw_uid, user.pw_gid)
+
+
+def _program_environment() -> dict[str, str]:
+    environment = shell.without_postgres_variables()
+    environment["LC_ALL"] = "C"  # the user's locale may be missing, and on macOS it has to be set
+    return environment
 
 
 def _locale_options() -> list[str]:
@@ -345,9 +352,13 @@ def default() -> Cluster:
 
 
 def start_unless_external() -> bool:
-    """Starts the embedded server unless DATABASE_URL is set. Returns whether this call started it."""
+    """Starts the embedded server unless DATABASE_URL is set. Returns whether this call started it.
+
+    Variables such as PGPORT then describe another server, so this process and its children lose them.
+    """
     if os.environ.get("DATABASE_URL"):
         return False
+    shell.drop_postgres_variables()
     cluster = default()
     started = cluster.start()
     cluster.ensure_database()

@@ -38,6 +38,25 @@ def test_the_embedded_postgres_starts_in_a_folder_whose_name_has_more_bytes_than
             cluster.stop("immediate")
 
 
+@pytest.mark.slow
+def test_the_embedded_postgres_ignores_the_variables_of_another_server(monkeypatch: pytest.MonkeyPatch) -> None:
+    others = {"PGPORT": "6543", "PGSSLMODE": "require", "PGOPTIONS": "-c default_transaction_read_only=on"}
+    for name, value in others.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.delenv("DATABASE_URL", raising=False)
+    with tempfile.TemporaryDirectory() as folder:
+        monkeypatch.setenv("WINECELLAR_DIR", folder)
+        cluster = embedded_postgres.default()
+        try:
+            cluster.start()
+            assert cluster.is_running()
+            embedded_postgres.start_unless_external()
+            with psycopg.connect(cluster.url()) as session:
+                session.execute("CREATE TABLE written ()")
+        finally:
+            cluster.stop("immediate")
+
+
 def test_on_windows_a_command_points_to_wsl() -> None:
     like_windows = "import runpy, sys; sys.modules['fcntl'] = None; runpy.run_path('manage.py', run_name='__main__')"
     command = [sys.executable, "-c", like_windows, "--help"]
