@@ -37,6 +37,7 @@ from winecellar.postgres_processes import has_server_processes, is_server_proces
 
 ROOT = Path(__file__).resolve().parent.parent
 SUPERUSER = "postgres"
+SITE, DEMO, INCIDENT_DEMO = "postgres", "demo", "demo-incident"  # names of clusters
 MAX_SOCKET_DIR = 90  # bytes: a Unix socket's path has at most 107 on Linux, with "/.s.PGSQL.5432"
 # Postgres refuses to run as root, so root starts it as the first of these users that exists.
 UNPRIVILEGED = ("postgres", "nobody")
@@ -98,7 +99,7 @@ class Cluster:
     `name` is its folder in data_folder(); `major` is 18 or 16, the two versions that the wheel contains.
     """
 
-    name: str = "postgres"
+    name: str = SITE
     major: int = 18
 
     @property
@@ -348,7 +349,17 @@ def _server_user() -> pwd.struct_passwd | None:
 def default() -> Cluster:
     """Returns the cluster of this process, which WINECELLAR_PG_NAME and WINECELLAR_PG_MAJOR can change."""
     major = os.environ.get("WINECELLAR_PG_MAJOR", "18")
-    return Cluster(name=os.environ.get("WINECELLAR_PG_NAME", "postgres"), major=int(major) if major.isdigit() else 0)
+    return Cluster(name=os.environ.get("WINECELLAR_PG_NAME", SITE), major=int(major) if major.isdigit() else 0)
+
+
+def is_demo() -> bool:
+    """Returns whether this process uses the database of a demo."""
+    return default().name in (DEMO, INCIDENT_DEMO) and not os.environ.get("DATABASE_URL")
+
+
+def site_folder() -> Path:
+    """Returns the folder for the key and the backups: the data folder, or a demo's own folder in it."""
+    return data_folder() / default().name if is_demo() else data_folder()
 
 
 def start_unless_external() -> bool:

@@ -27,7 +27,7 @@ OVERLAP = timedelta(days=14)  # for sessions and links, as when an operator repl
 
 def use_own_key() -> None:
     """Sets SECRET_KEY, and what the published key may still do. Raises SettingsError."""
-    folder = embedded_postgres.data_folder()
+    folder = _find_key_folder()
     try:
         if not (folder / KEY_FILE).exists():
             _create_key(folder)
@@ -46,6 +46,16 @@ def use_own_key() -> None:
         settings.UNSUBSCRIBE_ONLY_KEYS = [PUBLISHED_KEY]
         if datetime.now(UTC) - replaced_at < OVERLAP:
             settings.SECRET_KEY_FALLBACKS = [*settings.SECRET_KEY_FALLBACKS, PUBLISHED_KEY]
+
+
+def _find_key_folder() -> Path:
+    """Returns the site's folder. A demo whose database is older than its own key still needs the data folder's."""
+    own, shared = embedded_postgres.site_folder(), embedded_postgres.data_folder()
+    # Unlike Path.exists(), this does not raise if the folder cannot be read.
+    lacks_own_key = not os.path.exists(own / KEY_FILE)  # noqa: PTH110
+    if lacks_own_key and os.path.exists(shared / KEY_FILE) and _site_has_run():  # noqa: PTH110
+        return shared
+    return own
 
 
 def _create_key(folder: Path) -> None:
@@ -78,9 +88,7 @@ def _write(path: Path, line: str) -> None:
 def _site_has_run() -> bool:
     """Returns whether the site has a database already. In doubt it is new, which trusts the published key least."""
     if not os.environ.get("DATABASE_URL"):
-        cluster = embedded_postgres.default()
-        usual_cluster = embedded_postgres.Cluster(major=cluster.major)  # the demo may be the first to start
-        return (cluster.data / "PG_VERSION").exists() or (usual_cluster.data / "PG_VERSION").exists()
+        return (embedded_postgres.default().data / "PG_VERSION").exists()
     try:
         # Django's own connection must not be used while the apps load.
         with psycopg.connect(**connection.get_connection_params()) as session:

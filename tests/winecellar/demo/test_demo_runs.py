@@ -2,11 +2,12 @@
 
 import os
 import re
-import shutil
+import select
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from pathlib import Path
@@ -15,7 +16,7 @@ import pytest
 
 from tests.helpers.time_limits import WAIT_TIMEOUT
 from winecellar.demo.runner import startup
-from winecellar.embedded_postgres import ROOT, Cluster
+from winecellar.embedded_postgres import DEMO, ROOT, Cluster, default
 
 pytestmark = pytest.mark.slow
 
@@ -24,34 +25,30 @@ EMAIL_LINE = "  email  "
 
 
 @pytest.fixture
-def cluster():
-    """Returns the name of a new cluster, and deletes the cluster afterwards."""
-    yield from _temporary_cluster("fresh")
+def folder():
+    yield from _temporary_data_folder()
 
 
 @pytest.fixture(scope="module")
-def used_cluster():
-    """Returns the name of a cluster that the tests share, as the demos of one user do."""
-    yield from _temporary_cluster("used")
+def used_folder():
+    """Returns a data folder that the tests share, as the demos of one user do."""
+    yield from _temporary_data_folder()
 
 
-def _temporary_cluster(kind):
-    worker = os.environ.get("PYTEST_XDIST_WORKER", "only")
-    name = f"demo-test-{kind}-{worker}-{os.getpid()}"
-    yield name
-    server = Cluster(name)
-    server.stop("immediate")
-    shutil.rmtree(server.data, ignore_errors=True)
-    shutil.rmtree(ROOT / "var" / "demo" / name, ignore_errors=True)
-    (ROOT / "var" / f".{server.data.name}.lock").unlink(missing_ok=True)
+def _temporary_data_folder():
+    """Not in `tmp_path`, which pytest closes to the user that runs Postgres for root."""
+    with tempfile.TemporaryDirectory() as name:
+        yield Path(name).resolve()
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("WINECELLAR_DIR", name)
+            Cluster(DEMO, default().major).stop("immediate")
 
 
-def start(cluster, *arguments, **more):
-    environment = {key: value for key, value in os.environ.items() if key not in {"DATABASE_URL", "EMAIL_URL"}}
+def start(folder, *arguments, **more):
     return subprocess.Popen(
         [sys.executable, "-m", "winecellar.demo", *arguments],
         cwd=ROOT,
-        env={**environment, "WINECELLAR_PG_NAME": cluster, "WORKER_LISTEN": "true", **more},
+        env={**os.environ, "WINECELLAR_DIR": str(folder), **more},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -75,58 +72,78 @@ def free_port():
         return probe.getsockname()[1]
 
 
-def running_processes(cluster):
-    """Returns the command lines of all processes that were started for this cluster, orphans too."""
+def running_processes(folder):
+    """Returns the command lines of all processes that were started for this data folder, orphans too."""
     found = []
     for environ in Path("/proc").glob("[0-9]*/environ"):
         try:
-            if f"WINECELLAR_PG_NAME={cluster}".encode() in environ.read_bytes().split(b"\0"):
+            if f"WINECELLAR_DIR={folder}".encode() in environ.read_bytes().split(b"\0"):
                 found.append((environ.parent / "cmdline").read_bytes().replace(b"\0", b" ").decode())
         except OSError:
             continue  # it has just ended
     return found
 
 
-def assert_all_ended(cluster):
-    assert running_processes(cluster) == []
-    assert not (Cluster(cluster).data / "postmaster.pid").exists()
+def assert_all_ended(folder):
+    assert running_processes(folder) == []
+    assert list(folder.glob("*/postmaster.pid")) == []
 
 
 @pytest.mark.soak
-def test_port_in_use_is_reported_with_a_free_one(cluster):
+def test_port_in_use_is_reported_with_a_free_one(folder):
     with socket.socket() as taken:
         taken.bind((startup.HOST, 0))
         taken.listen(1)
         number = taken.getsockname()[1]
-        demo = start(cluster, "--port", str(number))
+        demo = start(folder, "--port", str(number))
         output, _ = demo.communicate(timeout=SECONDS)
     assert demo.returncode == 2
     assert re.fullmatch(rf"Port {number} is in use. Choose another one: make demo PORT=\S+\n", output)
-    assert_all_ended(cluster)
+    assert_all_ended(folder)
 
 
 @pytest.mark.parametrize("wrong", [["--port", "0"], ["--port", "70000"], ["--seconds", "-3"], ["--rate", "0"]])
-def test_invalid_options_are_refused_before_anything_starts(cluster, wrong):
-    demo = start(cluster, *wrong)
+def test_invalid_options_are_refused_before_anything_starts(folder, wrong):
+    demo = start(folder, *wrong)
     output, _ = demo.communicate(timeout=SECONDS)
     assert demo.returncode == 2
     assert "must be" in output
-    assert not Cluster(cluster).data.exists()
+    assert list(folder.iterdir()) == []
 
 
-def test_demo_refuses_to_run_in_production(cluster):
-    needed = {"SECRET_KEY": "x", "ALLOWED_HOSTS": "x", "SITE_URL": "https://x.example", "EMAIL_URL": "smtp://x.example"}
-    demo = start(cluster, WINECELLAR_ENV="production", **needed)
-    output, _ = demo.communicate(timeout=SECONDS)
-    assert demo.returncode == 2
-    assert "WINECELLAR_ENV=production" in output
-    assert not Cluster(cluster).data.exists()
+@pytest.fixture
+def of_another_site():
+    """Returns the variables of another site. Fails the test if anything connects to the servers that they name."""
+    with socket.create_server((startup.HOST, 0)) as server:
+        address = f"{startup.HOST}:{server.getsockname()[1]}"
+        yield {
+            "DATABASE_URL": f"postgres://shop@{address}/shop",
+            "DJANGO_SETTINGS_MODULE": "shop.settings",
+            "HTTP_PROXY": f"http://{address}",
+            "MONITOR_PING_URL": f"http://{address}/ping",
+            "PGSSLMODE": "require",
+            "WINECELLAR_ENV": "production",
+            "WINECELLAR_PG_NAME": "postgres",
+        }
+        connecting, _, _ = select.select([server], [], [], 0)
+        assert not connecting
+
+
+@pytest.mark.processes
+def test_demo_uses_no_variable_or_file_of_another_site(folder, of_another_site):
+    demo = start(folder, "--port", str(free_port()), **of_another_site)
+    read_until(demo, f"in {folder}/demo-")
+    demo.terminate()
+    demo.communicate(timeout=SECONDS)
+    cluster = f"demo-{default().major}"
+    assert {path.name for path in folder.iterdir()} == {"demo", cluster, f".{cluster}.lock"}
+    assert_all_ended(folder)
 
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
-    demo = start(cluster, "--seconds", "8", "--port", str(free_port()), "--seed", "7", "--rate", "8")
+def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(folder, of_another_site):
+    demo = start(folder, "--seconds", "8", "--port", str(free_port()), "--seed", "7", "--rate", "8", **of_another_site)
     output, _ = demo.communicate(timeout=SECONDS)
     assert demo.returncode == 0, output
     sent, accepted, events, acked, emails, duplicates = (
@@ -146,7 +163,7 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     assert f"All expected alert emails arrived ({emails} of {emails})." in output
     assert re.search(r"price  Ch\. Montrose 2016 · Quenby & Ostler · \$", output)
     assert "demo@winecellar.example, password " in output
-    assert_all_ended(cluster)
+    assert_all_ended(folder)
 
 
 @pytest.mark.processes
@@ -160,32 +177,32 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     ],
     ids=["at once", "after Postgres", "among the processes", "while prices flow"],
 )
-def test_signal_ends_all_processes_at_any_time(used_cluster, number, after, code):
-    demo = start(used_cluster, "--port", str(free_port()))
+def test_signal_ends_all_processes_at_any_time(used_folder, number, after, code):
+    demo = start(used_folder, "--port", str(free_port()))
     read_until(demo, after)
     demo.send_signal(number)
     output, _ = demo.communicate(timeout=SECONDS)
     assert demo.returncode == code, output
     assert "Traceback" not in output
-    assert_all_ended(used_cluster)
+    assert_all_ended(used_folder)
 
 
 @pytest.mark.soak
 @pytest.mark.processes
-def test_second_demo_is_refused_and_a_killed_demo_does_not_block_the_next(used_cluster):
-    first = start(used_cluster, "--port", str(free_port()))
+def test_second_demo_is_refused_and_a_killed_demo_does_not_block_the_next(used_folder):
+    first = start(used_folder, "--port", str(free_port()))
     read_until(first, EMAIL_LINE)
-    second = start(used_cluster, "--port", str(free_port()))
+    second = start(used_folder, "--port", str(free_port()))
     output, _ = second.communicate(timeout=SECONDS)
     assert second.returncode == 2
     assert "already running here" in output
     first.kill()
     first.wait()
     deadline = time.monotonic() + SECONDS
-    while running_processes(used_cluster):
-        assert time.monotonic() < deadline, running_processes(used_cluster)
+    while running_processes(used_folder):
+        assert time.monotonic() < deadline, running_processes(used_folder)
         time.sleep(0.1)
-    third = start(used_cluster, "--port", str(free_port()), "--seconds", "3")
+    third = start(used_folder, "--port", str(free_port()), "--seconds", "3")
     output, _ = third.communicate(timeout=SECONDS)
     assert third.returncode == 0, output
-    assert_all_ended(used_cluster)
+    assert_all_ended(used_folder)

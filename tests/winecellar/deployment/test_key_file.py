@@ -91,6 +91,31 @@ def test_an_upgraded_site_with_a_postgres_of_its_own_keeps_its_links(
     assert "links" in what_survives_a_start(settings)
 
 
+def test_a_demo_has_a_key_of_its_own(folder: Path, monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    key_file.use_own_key()
+    of_the_site = settings.SECRET_KEY
+    monkeypatch.setenv("WINECELLAR_PG_NAME", "demo")
+    key_file.use_own_key()
+    create_database()
+    key_file.use_own_key()
+    assert of_the_site != settings.SECRET_KEY == (folder / "demo" / "secret-key").read_text().strip()
+
+
+def test_a_demo_whose_data_has_the_sites_key_keeps_it(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    key_file.use_own_key()
+    secret = seal(b"secret")
+    monkeypatch.setenv("WINECELLAR_PG_NAME", "demo")
+    create_database()
+    key_file.use_own_key()
+    assert unseal(secret) == b"secret"
+
+
+def test_a_site_with_a_postgres_of_its_own_is_no_demo(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("WINECELLAR_PG_NAME", "demo")
+    monkeypatch.setenv("DATABASE_URL", "set")
+    assert embedded_postgres.site_folder() == folder
+
+
 def test_all_who_start_together_get_the_same_key(folder: Path) -> None:
     together = Barrier(8)
 

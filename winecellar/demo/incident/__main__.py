@@ -13,6 +13,8 @@ import tempfile
 from pathlib import Path
 
 from jobs.lib.garbage_collection import loading_code
+from winecellar import embedded_postgres
+from winecellar.demo.runner.isolation import isolate
 from winecellar.demo.runner.signals import StopRequest
 
 
@@ -22,11 +24,9 @@ def main() -> int:
     port = parser.parse_args().port
     stop = StopRequest()
     stop.install()
-    os.environ.pop("DATABASE_URL", None)  # the walkthrough empties its database, so it must not use a real one
-    os.environ.update(WINECELLAR_PG_NAME="demo-incident", STAFF_NEED_SECOND_FACTOR="false", LOG_LEVEL="CRITICAL")
-    os.environ["NIGHTLY_BACKUP"] = "false"
+    isolate(embedded_postgres.INCIDENT_DEMO)
+    os.environ.update(STAFF_NEED_SECOND_FACTOR="false", LOG_LEVEL="CRITICAL")
     os.environ["SITE_URL"] = f"http://127.0.0.1:{port}"  # for the links in the email
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
 
     import django
 

@@ -81,7 +81,8 @@ class Walkthrough:
         self.output.print(f"  {len(FAILING)} subscriptions cannot process them. Each has {MESSAGES} dead letters now.")
         self.output.print("\n  Follow the steps below, or do them yourself while this program waits for Enter:")
         self.output.print_field("in the admin", f"{self.admin} as {OPERATOR.email}, password {OPERATOR.password}")
-        self.output.print_field("in a terminal", f"export WINECELLAR_PG_NAME={embedded_postgres.default().name}")
+        cluster = embedded_postgres.INCIDENT_DEMO
+        self.output.print_field("in a terminal", f"unset DATABASE_URL; export WINECELLAR_PG_NAME={cluster}")
 
     def detect(self) -> None:
         self._print_title("Detect: 15 minutes later, the on-call gets an email")

@@ -16,14 +16,6 @@ from typing import TextIO
 from winecellar import embedded_postgres
 
 TAIL_LINES = 12
-USUAL_CLUSTER = "demo"
-
-
-def run_folder() -> Path:
-    """Returns the folder for a run's logs and emails: demo/ in the data folder, or below it for another cluster."""
-    folder = embedded_postgres.data_folder() / "demo"
-    name = embedded_postgres.default().name
-    return folder if name == USUAL_CLUSTER or os.environ.get("DATABASE_URL") else folder / name
 
 
 @contextmanager

@@ -22,7 +22,7 @@ from winecellar.demo.label import SAMPLE_LABEL, draw_label
 from winecellar.demo.report import queries, verify
 from winecellar.demo.report.terminal import Screen, TerminalOutput, create_screen, format_batch, format_email
 from winecellar.demo.runner import startup
-from winecellar.demo.runner.processes import SiteExitedError, SiteProcess, lock_folder, run_folder
+from winecellar.demo.runner.processes import SiteExitedError, SiteProcess, lock_folder
 from winecellar.demo.runner.signals import StopRequest, StopRequestedError, Waiting
 from winecellar.demo.runner.startup import NotReadyError, Site, SiteStarter
 from winecellar.demo.stubs.mail_store import MailLog, ReceivedEmail
@@ -51,10 +51,7 @@ class Options:
 def run(options: Options, stop: StopRequest) -> int:
     """Runs the demo and returns the exit code."""
     output = TerminalOutput()
-    if settings.PRODUCTION:
-        output.print("The demo has accounts with known passwords, so it does not run with WINECELLAR_ENV=production.")
-        return CANNOT_START
-    folder = run_folder()
+    folder = embedded_postgres.site_folder()
     with lock_folder(folder) as lock:
         if lock is None:
             output.print("A demo is already running here. Stop it first with Ctrl-C.")
