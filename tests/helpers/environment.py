@@ -1,25 +1,45 @@
 """Sets the environment of the tests before anything reads it: a pytest plugin that loads first (see pyproject.toml).
 
-The tests have their own Postgres server, so that they do not disturb a running demo. It is started here unless
-DATABASE_URL names another one.
+Like the demo, the tests drop the shell's variables except those that they name. They have their own Postgres server,
+so that they do not disturb a running demo. It is started here unless DATABASE_URL names another one.
 """
 
 import os
 import sys
 
-os.environ.setdefault("WINECELLAR_PG_NAME", "postgres-test")
-os.environ.setdefault("WORKER_LISTEN", "false")
-os.environ.setdefault("NIGHTLY_BACKUP", "false")
-os.environ.setdefault("LOG_LEVEL", "WARNING")
-os.environ.setdefault("STAFF_NEED_SECOND_FACTOR", "true")  # as on a site that others can reach
-os.environ.setdefault("EMAIL_URL", "memorymail://")
-
 import psycopg
 
 from winecellar import embedded_postgres
+from winecellar.config import shell
 from winecellar.config.published_key import PUBLISHED_KEY
 
-os.environ.setdefault("SECRET_KEY", PUBLISHED_KEY)  # which encrypted and signed the data of the releases
+OF_THE_TESTS = (
+    *("SUITE", "ONLY", "JOBS", "PG", "SEED", "MINUTES", "SOAK*", "BROWSER_TESTS", "FUZZ_SEED", "MODEL_EXAMPLES"),
+    *("PYTEST_*", "PY_COLORS", "HYPOTHESIS_*", "COVERAGE_*", "PLAYWRIGHT_*", "CI"),
+)
+PROXIES = ("http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
+FOR_INSTALLING = ("PIP_*", "UV_*", "PYENV_*", "*_CA_BUNDLE", "GIT_SSL_*", *PROXIES)
+OF_ANOTHER_SERVER = ("DATABASE_URL", shell.OF_POSTGRES)
+
+
+def set_variables() -> None:
+    server = OF_ANOTHER_SERVER if os.environ.get("DATABASE_URL") else ()
+    shell.keep_only(*OF_THE_TESTS, *FOR_INSTALLING, *server)
+    if any(name in os.environ for name in PROXIES):
+        exempt = os.environ.get("no_proxy") or os.environ.get("NO_PROXY", "")
+        os.environ["no_proxy"] = f"localhost,127.0.0.1,{exempt}"
+    os.environ.update(
+        EMAIL_URL="memorymail://",
+        LOG_LEVEL="WARNING",
+        NIGHTLY_BACKUP="false",
+        SECRET_KEY=PUBLISHED_KEY,  # which encrypted and signed the data of the releases
+        STAFF_NEED_SECOND_FACTOR="true",  # as on a site that others can reach
+        WINECELLAR_PG_NAME="postgres-test",
+        WORKER_LISTEN="false",
+    )
+
+
+set_variables()
 
 # jsonschema imports it for a format that our schemas do not use, which takes five seconds.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]
