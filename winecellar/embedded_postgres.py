@@ -5,7 +5,8 @@ never started when DATABASE_URL names another server. Called by cli.py, wsgi.py 
 
 Guarantee: it starts whatever lock files a power cut has left, and removes them only if no Postgres runs on its folder.
 
-`python -m winecellar.embedded_postgres start|stop|status|url` does the same by hand, as does `winecellar postgres …`.
+`winecellar postgres start|stop|status|url` does the same by hand. So does `python -m winecellar.embedded_postgres …`,
+which does not read the settings file.
 """
 
 from __future__ import annotations

@@ -13,10 +13,12 @@ It is one file that imports none of our code, since a reload reads only this fil
 from __future__ import annotations
 
 import errno
+import json
 import os
 import select
 import socket
 import struct
+import subprocess
 import sys
 import tempfile
 import threading
@@ -24,6 +26,7 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
+from pathlib import Path
 from queue import SimpleQueue
 from typing import IO, Any
 
@@ -31,9 +34,31 @@ from gunicorn.http import wsgi  # type: ignore[import-untyped]
 from gunicorn.workers.gthread import ThreadWorker  # type: ignore[import-untyped]
 
 
+def read_variables() -> dict[str, str]:
+    """Returns the environment with the variables of the site's settings file. Exits if that file is invalid.
+
+    Unless the settings have added them already, as under `serve`, another process reads them with our code.
+    """
+    if "winecellar.settings" in sys.modules:
+        return dict(os.environ)
+    code_folder = str(Path(__file__).resolve().parent.parent)
+    done = subprocess.run(
+        [sys.executable, "-m", "winecellar.config.settings_file"],
+        env={**os.environ, "PYTHONPATH": os.pathsep.join([code_folder, *sys.path])},
+        stdout=subprocess.PIPE,
+        check=False,
+    )
+    if done.returncode:
+        sys.exit(1)
+    return {**json.loads(done.stdout), **os.environ}
+
+
+VARIABLES = read_variables()
+
+
 def read_number(name: str, default: int) -> int:
     """Returns a variable, or the default for an invalid one, which `on_starting` refuses."""
-    value = os.environ.get(name, "")
+    value = VARIABLES.get(name, "")
     return int(value) if value.isdecimal() and int(value) else default
 
 
@@ -315,11 +340,13 @@ def find_wrong_settings(addresses: list[Any]) -> int:
     """Writes a line for each wrong setting to standard error. Returns an exit code."""
     from django.core.exceptions import ImproperlyConfigured  # noqa: PLC0415
 
+    from winecellar.config import settings_file  # noqa: PLC0415
     from winecellar.config.completion import complete_settings  # noqa: PLC0415
     from winecellar.config.published_key import check_addresses  # noqa: PLC0415
 
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
     try:
+        settings_file.load()
+        os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
         complete_settings()
         check_addresses(addresses)
     except ImproperlyConfigured as error:
@@ -353,7 +380,7 @@ def has_body(request: Any) -> bool:
     )
 
 
-bind = os.environ.get("BIND", "127.0.0.1:8000")
+bind = VARIABLES.get("BIND", "127.0.0.1:8000")
 worker_class = WebWorker
 # Each thread keeps a database connection, and a larger machine's database allows no more of them. Two processes fit
 # into the usual 100 beside the other programs (deployment/connection_budget.py). A small machine's cores are needed for

@@ -1,7 +1,8 @@
 """Defines the project's settings. Values that differ between machines come from environment variables.
 
-Development needs none of them. Production needs WINECELLAR_ENV=production, SECRET_KEY and SITE_URL, and usually has
-DATABASE_URL and EMAIL_URL. An invalid variable prevents startup; `manage.py doctor` reports what is missing.
+A site at home keeps those in a file (config/settings_file.py). Development needs none of them. Production needs
+WINECELLAR_ENV=production, SECRET_KEY and SITE_URL, and usually has DATABASE_URL and EMAIL_URL. An invalid variable
+prevents startup; `manage.py doctor` reports what is missing.
 """
 
 import warnings
@@ -27,6 +28,7 @@ from winecellar.config import (
     parsers,
     payments_url,
     published_key,
+    settings_file,
     setups,
     site_address,
     task_backends,
@@ -34,7 +36,7 @@ from winecellar.config import (
 from winecellar.config.log_config import configure_logging
 
 BASE_DIR = Path(__file__).resolve().parent.parent
-env = environment.Environment()
+env = environment.Environment(settings_file.load())
 
 PRODUCTION = env.choice("WINECELLAR_ENV", ["production", "development"], default="development") == "production"
 PRODUCTION = PRODUCTION or bool(env.problems)  # if WINECELLAR_ENV has a typo, validate the rest as for production

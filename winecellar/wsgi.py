@@ -11,11 +11,13 @@ from django.utils.http import parse_header_parameters
 
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from winecellar import embedded_postgres
+from winecellar.config import settings_file
 
 CANNOT_START = 4  # gunicorn stops when a worker exits with it, and otherwise tries again
 
-os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
 try:
+    settings_file.load()  # it may name the settings module
+    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
     django = get_wsgi_application()
     embedded_postgres.start_unless_external()
 except (ImproperlyConfigured, embedded_postgres.NotInstalledError) as error:

@@ -1,6 +1,11 @@
-"""Checks the settings for HTTPS, email and requests to users' URLs. The IDs are those of the releases."""
+"""Checks the settings file, and the settings for HTTPS, email and requests to users' URLs.
 
+The IDs are those of the releases.
+"""
+
+import shlex
 from collections.abc import Iterable
+from difflib import get_close_matches
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -8,9 +13,27 @@ from django.conf import settings
 from django.core.checks import CheckMessage, Error, Tags, Warning, register
 
 from jobs.email.provider import backend_path, create_backend
+from winecellar.settings import env
 
 BACKENDS_WITHOUT_DELIVERY = ("console", "locmem", "dummy", "filebased")
 LOCAL_HOSTS = {"127.0.0.1", "localhost", "::1"}
+# How the names of variables begin that Python, Django, libraries or the queue read.
+READ_ELSEWHERE = ("PYTHONPATH", "DJANGO_", "JOBS_", "OTEL_", "PG", "SSL_CERT_", "REQUESTS_CA_BUNDLE", "TMPDIR")
+
+
+@register()
+def check_settings_file(**_: Any) -> Iterable[CheckMessage]:
+    if env.file is None:
+        return
+    path = env.file.path
+    for name in env.file.variables:
+        if name not in env.names_read and not name.startswith(READ_ELSEWHERE):
+            similar = get_close_matches(name.upper(), env.names_read, n=1, cutoff=0.8)
+            hint = f"Did you mean {similar[0]}?" if similar else "Correct or remove it (docs/hosting/settings.md)."
+            yield Warning(f"The site does not use {name} in {path}.", hint=hint, id="winecellar.W002")
+    if env.file.is_open_to_others():
+        hint = f"Run chmod 600 {shlex.quote(str(path))} as its owner, who has to be the site's user."
+        yield Warning(f"Other users can open {path}, which may hold passwords.", hint=hint, id="winecellar.W003")
 
 
 @register()

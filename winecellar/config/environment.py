@@ -13,6 +13,8 @@ from typing import TypeVar
 import environ
 from django.core.exceptions import ImproperlyConfigured
 
+from winecellar.config.settings_file import SettingsFile
+
 T = TypeVar("T")
 YES = {"true", "on", "ok", "y", "yes", "1"}  # as in django-environ
 NO = {"false", "off", "n", "no", "0", "f", "none", "never", "disabled", ""}
@@ -25,12 +27,19 @@ class SettingsError(ImproperlyConfigured):
 class Environment:
     """Reads variables. A wrong one gets its default for now, and `finish` raises SettingsError."""
 
-    def __init__(self) -> None:
+    def __init__(self, file: SettingsFile | None = None) -> None:
+        self.file = file  # which has added its variables to the environment
         self.problems: dict[str, str] = {}  # by variable
+        self.names_read: set[str] = set()
 
     def finish(self) -> None:
         if self.problems:
-            raise SettingsError("\n".join(f"{name}: {text}" for name, text in self.problems.items()))
+            raise SettingsError("\n".join(f"{self._locate(name)}: {text}" for name, text in self.problems.items()))
+
+    def _locate(self, name: str) -> str:
+        if self.file and self.file.is_source_of(name):
+            return f"{name} in {self.file.path}"
+        return name
 
     def refuse(self, name: str, problem: str, *, example: str) -> None:
         self.problems.setdefault(name, f"{problem} Example: {example}")
@@ -53,6 +62,7 @@ class Environment:
                 raise ValueError("A value that begins with $ refers to another variable, but that variable is not set.")
             seen.add(other)
             value = os.environ[other]
+        self.names_read |= seen
         return value
 
     def text(self, name: str, *, default: str = "") -> str:

@@ -131,12 +131,13 @@ def of_another_site():
 
 @pytest.mark.processes
 def test_demo_uses_no_variable_or_file_of_another_site(folder, of_another_site):
+    (folder / "settings.env").write_text(f"DATABASE_URL={of_another_site['DATABASE_URL']}\n")
     demo = start(folder, "--port", str(free_port()), **of_another_site)
     read_until(demo, f"in {folder}/demo-")
     demo.terminate()
     demo.communicate(timeout=SECONDS)
     cluster = f"demo-{default().major}"
-    assert {path.name for path in folder.iterdir()} == {"demo", cluster, f".{cluster}.lock"}
+    assert {path.name for path in folder.iterdir()} == {"settings.env", "demo", cluster, f".{cluster}.lock"}
     assert_all_ended(folder)
 
 

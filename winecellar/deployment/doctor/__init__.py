@@ -29,6 +29,7 @@ from winecellar.deployment.doctor.finding import Finding, FindingLevel, fail, no
 Check = Callable[[], Iterator[Finding]]
 INSUFFICIENT_PRIVILEGE = "42501"
 WITHOUT_DATABASE: tuple[Check, ...] = (
+    environment.check_settings_file,
     environment.check_settings,
     environment.check_packages,
     site.check_site_url,

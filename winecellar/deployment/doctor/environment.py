@@ -10,6 +10,7 @@ from django.conf import settings
 from django.core import checks
 
 from winecellar import __version__, embedded_postgres
+from winecellar.config import settings_file
 from winecellar.deployment.doctor.finding import Finding, fail, ok, warn
 
 PIN = re.compile(r"^(?P<name>[A-Za-z0-9._-]+)==(?P<version>[^\s;\\]+)(?P<marker>\s*;)?", re.MULTILINE)
@@ -23,6 +24,19 @@ REMEDIES = {
     "security.W009": "Set SECRET_KEY to 50 random characters, and the old one in SECRET_KEY_FALLBACKS"
     " (docs/hosting/keys.md).",
 }
+
+
+def check_settings_file() -> Iterator[Finding]:
+    """Says which file was read. The system checks report what is wrong with it."""
+    path, file = settings_file.find_path(), settings_file.read()
+    if path is None:
+        yield ok("settings-file", "not read, since WINECELLAR_PG_NAME names another database than the site's")
+    elif file is None:
+        yield ok("settings-file", f"none at {path}")
+    elif overridden := [name for name in file.variables if not file.is_source_of(name)]:
+        yield ok("settings-file", f"read {path}. Environment variables override {', '.join(overridden)}")
+    else:
+        yield ok("settings-file", f"read {path}")
 
 
 def check_settings() -> Iterator[Finding]:
