@@ -83,7 +83,7 @@ def _get(path: str, *, headers: dict[str, str] | None = None, max_bytes: int | N
 
 def _check_host(report: dict[str, Any], home_status: int) -> Iterator[Finding]:
     expected = host_of(settings.SITE_URL).encode("idna").decode()
-    arrived = report.get("host", expected)  # Remove after 0.6.0, the default: 0.5.0 does not report the host.
+    arrived = report["host"]
     if split_domain_port(arrived)[0] == expected:
         return
     message = f"Requests for {expected} reach the web server with the host name {arrived}"
