@@ -8,6 +8,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from django.http import HttpResponse
 from django.test import Client
 
 from tests.helpers.certificates import issue
@@ -33,13 +34,21 @@ def _deployed(settings: Any) -> None:
 
 
 @pytest.fixture
-def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+def own_answers() -> dict[str, HttpResponse]:
+    """What the proxy answers by itself, by the beginning of the path."""
+    return {}
+
+
+@pytest.fixture
+def proxy(monkeypatch: pytest.MonkeyPatch, own_answers: dict[str, HttpResponse]) -> dict[str, str]:
     """Takes the doctor's request to the site, and adds these headers."""
     added = dict(THROUGH_A_PROXY)
 
-    def request(_method: str, url: str, *, headers: dict[str, str], **_: Any) -> Any:
-        response = Client().get(url.removeprefix("https://localhost"), headers=headers | added)
-        return SimpleNamespace(status=response.status_code, body=response.content)
+    def request(method: str, url: str, *, headers: dict[str, str] | None = None, body: bytes = b"", **_: Any) -> Any:
+        path = url.removeprefix("https://localhost")
+        response = next((answer for start, answer in own_answers.items() if path.startswith(start)), None)
+        response = response or Client().generic(method, path, body, headers=(headers or {}) | added)
+        return SimpleNamespace(status=response.status_code, headers=response.headers, body=response.getvalue())
 
     monkeypatch.setattr("winecellar.deployment.doctor.proxy.request", request)
     return added
@@ -47,6 +56,19 @@ def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
 def test_a_site_behind_a_correct_proxy_is_healthy(proxy: dict[str, str]) -> None:
     assert worst(check_proxy).level == FindingLevel.OK, worst(check_proxy)
+
+
+@pytest.mark.parametrize(
+    ("path", "status", "words"),
+    [
+        ("/static/", 404, "/static/cellar.css answers 404, so pages have no styles"),
+        ("/static/", 200, "/static/cellar.css is no style sheet"),
+        ("/cellar/photos", 413, "refuses uploads of 3 MB to /cellar/photos."),
+    ],
+)
+def test_a_proxy_that_keeps_styles_or_uploads_back_is_named(proxy, own_answers, path, status, words) -> None:
+    own_answers[path] = HttpResponse("<h1>nginx</h1>", status=status)
+    assert_names(check_proxy, FindingLevel.WARN, words)
 
 
 def test_a_proxy_that_sends_another_host_is_named(settings: Any, proxy: dict[str, str]) -> None:

@@ -123,6 +123,11 @@ def test_people_and_merchants_can_use_the_site(site, key):
     assert site.ask_doctor() == [("ok", f"{site.url} serves the home page, and knows the visitor's address")]
 
 
+def test_without_the_limits_for_files_the_doctor_says_that_uploads_fail(site):
+    site.start_nginx(without="client_max_body_size 25m;")
+    assert site.ask_doctor() == [("warn", "The proxy refuses uploads of 3 MB to /cellar/import and /cellar/photos.")]
+
+
 def test_without_the_host_line_the_page_and_the_doctor_say_why(site):
     site.start_nginx(without=HOST_LINE)
     page = site.browser.get(site.url)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
 from django.conf import settings
 from django.http.request import split_domain_port
+from django.urls import reverse
 
 from jobs.lib.http.client import NoAnswerError, RemoteResponse, TlsError, TooLongError, request
 from winecellar.config.site_address import host_of
@@ -16,12 +18,16 @@ from winecellar.deployment.doctor.finding import Finding, FindingLevel, fail, no
 from winecellar.web.health import PROXY_REPORT_HEADER, sign_proxy_request
 
 LONGEST_REPORT = 10_000  # bytes
+LONGEST_PAGE = 5_000_000
+STYLESHEET = re.compile(rb'<link rel="stylesheet" href="(/[^/"][^"]*)"')  # on the site's own host
+UPLOAD_BYTES = 3_000_000  # a photo from a phone; nginx allows 1 MB by default
+UPLOAD_PAGES = ("cellar-import", "photo-new")
 RESERVED = (".example", ".example.com", ".example.org", ".invalid", ".test")  # nobody can be reached there (RFC 2606)
 HOST_REMEDY = "Let the proxy pass on the Host header. For nginx: proxy_set_header Host $host; (docs/hosting/proxy.md)."
 
 
 def check_proxy() -> Iterator[Finding]:
-    """Asks the running site, through its public address, how a request arrives there, and opens its home page."""
+    """Asks the running site, through its public address, how a request arrives there, and uses it as a browser."""
     if not settings.PRODUCTION and settings.SITE_IS_LOCAL:
         yield ok("proxy", "not needed for a site that only this computer uses")
         return
@@ -30,7 +36,8 @@ def check_proxy() -> Iterator[Finding]:
         return
     try:
         report = _fetch_proxy_report()
-        home_status = _get("/").status  # /healthz accepts any host, and is never redirected
+        home = _get("/", max_bytes=LONGEST_PAGE)  # /healthz accepts any host, and is never redirected
+        styles = list(_check_styles(home))
     except TlsError as error:
         remedy = "Renew or complete the certificate in the proxy. For a private CA, set SSL_CERT_FILE."
         yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}. {error}", remedy)
@@ -46,10 +53,10 @@ def check_proxy() -> Iterator[Finding]:
         )
         yield fail("proxy", str(error), remedy)
         return
-    problems = [*_check_host(report, home_status), *_check_proxy_report(report)]
-    if home_status != 200 and all(problem.level != FindingLevel.FAIL for problem in problems):
+    problems = [*_check_host(report, home.status), *_check_proxy_report(report), *styles, *_check_uploads()]
+    if home.status != 200 and all(problem.level != FindingLevel.FAIL for problem in problems):
         remedy = "Check ALLOWED_HOSTS of the web server, and look for the cause in its log and in the proxy's."
-        problems.append(fail("proxy", f"The home page of {settings.SITE_URL} answers {home_status}.", remedy))
+        problems.append(fail("proxy", f"The home page of {settings.SITE_URL} answers {home.status}.", remedy))
     yield from problems or [ok("proxy", f"{settings.SITE_URL} serves the home page, and knows the visitor's address")]
 
 
@@ -116,6 +123,39 @@ def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
     if not report["accepts_changes"]:
         message = "The web server's database is unavailable or accepts no changes, so nobody can sign in."
         yield fail("proxy", message, "Point the web server's DATABASE_URL at the primary, and check that it runs.")
+
+
+def _check_styles(home: RemoteResponse) -> Iterator[Finding]:
+    """Fetches the home page's first style sheet. Raises as `_get` does."""
+    link = STYLESHEET.search(home.body)
+    if link is None:
+        return
+    path = link[1].decode()
+    response = _get(path)
+    content_type = response.headers.get("Content-Type", "")
+    if response.status == 200 and content_type.startswith("text/css"):
+        return
+    answer = "is no style sheet" if response.status == 200 else f"answers {response.status}"
+    remedy = "Let the proxy pass /static/ on to the web server, which serves these files (docs/hosting/proxy.md)."
+    yield warn("proxy", f"{settings.SITE_URL}{path} {answer}, so pages have no styles.", remedy)
+
+
+def _check_uploads() -> Iterator[Finding]:
+    refused = [path for path in map(reverse, UPLOAD_PAGES) if _proxy_refuses_upload(path)]
+    if refused:
+        message = f"The proxy refuses uploads of {UPLOAD_BYTES // 1_000_000} MB to {' and '.join(refused)}."
+        remedy = "Raise its limit there. For nginx: client_max_body_size 25m; (docs/hosting/proxy.md)."
+        yield warn("proxy", message, remedy)
+
+
+def _proxy_refuses_upload(path: str) -> bool:
+    """The site refuses this upload too, since nobody is signed in, but its answers have a request ID."""
+    seconds = settings.MONITOR_TIMEOUT.total_seconds()
+    try:
+        response = request("POST", settings.SITE_URL + path, body=bytes(UPLOAD_BYTES), seconds=seconds)
+    except NoAnswerError:  # a slow line, or either server has hung up early
+        return False
+    return response.status == 413 and "X-Request-ID" not in response.headers
 
 
 def _check_settings() -> Iterator[Finding]:
