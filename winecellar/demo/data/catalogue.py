@@ -8,6 +8,7 @@ from pathlib import Path
 
 from pricing.money.reference_rates import reference_rates
 from pricing.terms import PLAIN, Basis, Terms
+from winecellar.config.published_accounts import COLLECTOR_EMAIL, OPERATOR_EMAIL, PASSWORDS
 from winecellar.demo.data.market import MarketListing
 
 WINES_FILE = Path(__file__).with_name("wines.csv")
@@ -91,8 +92,8 @@ CASES = SpecialTerms("mch_014", Terms(bottles=6), Decimal("0.90"), ("wn_4522", "
 IN_BOND = SpecialTerms("mch_231", Terms(Basis.IN_BOND), Decimal("0.76"), ("wn_4402", "wn_4406", "wn_4417", "wn_5101"))
 
 # These passwords are public: load.py refuses to create the users in production.
-COLLECTOR = CataloguePerson("demo@winecellar.example", "Dana", "a-cellar-by-the-sea")
-OPERATOR = CataloguePerson("operator@winecellar.example", "Olga", "keys-to-the-cellar", is_operator=True)
+COLLECTOR = CataloguePerson(COLLECTOR_EMAIL, "Dana", PASSWORDS[COLLECTOR_EMAIL])
+OPERATOR = CataloguePerson(OPERATOR_EMAIL, "Olga", PASSWORDS[OPERATOR_EMAIL], is_operator=True)
 OTHERS = (
     CataloguePerson("alice@mailbox.example", "Alice"),
     CataloguePerson("bob@mailbox.example", "Bob"),

@@ -12,6 +12,7 @@ from django.db import Error, connection
 
 from jobs.lib.database import describe_error, sqlstate
 from winecellar.deployment.doctor import (
+    accounts,
     connections,
     database,
     environment,
@@ -59,6 +60,7 @@ AFTER_MIGRATE: tuple[Check, ...] = (
     schema.check_triggers,
     roles.check_own_role,
     roles.check_grants,
+    accounts.check_demo_accounts,
     services.check_replicas,
     storage.check_backup,
     storage.check_other_tables,
