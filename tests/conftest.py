@@ -13,7 +13,7 @@ from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
 from hypothesis.internal.conjecture import providers
 
-from tests.helpers import offline, soak, time_limits
+from tests.helpers import offline, server, soak, time_limits
 
 pytest_plugins = ["tests.helpers.suites", "tests.helpers.outcomes", "tests.helpers.results"]
 # No time limits, which a busy machine would exceed. Only the long tests try other examples in each run.
@@ -43,10 +43,8 @@ MODULES_WITH_JITTER = (
 
 def pytest_sessionstart() -> None:
     """Stops before the first test, and before xdist starts its processes, if the tests cannot use their server."""
-    from tests.helpers import databases
-
-    if problem := databases.find_server_problem():
-        raise pytest.UsageError(problem)
+    if problem := server.find_server_problem():
+        raise pytest.UsageError(f"{problem} {server.REMEDY}")
 
 
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:

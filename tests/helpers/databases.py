@@ -11,40 +11,14 @@ import subprocess
 import sys
 from functools import cache
 from pathlib import Path
-from urllib.parse import urlsplit
 
 import psycopg
 from django.db.migrations.loader import MigrationLoader
 
 from jobs.lib import squashed_migrations
 from tests.helpers import loaded
+from tests.helpers.server import url
 from winecellar import embedded_postgres
-
-OR_EMBEDDED = "or unset it to use the embedded Postgres."
-
-
-def url(database: str = "postgres") -> str:
-    """Returns the DATABASE_URL of a database on the tests' server."""
-    parts = urlsplit(os.environ.get("DATABASE_URL") or embedded_postgres.default().url())
-    query = f"?{parts.query}" if parts.query else ""
-    return f"{parts.scheme}://{parts.netloc}/{database}{query}"  # urlunsplit drops the slashes of postgres:///name
-
-
-def find_server_problem() -> str | None:
-    """Returns one line that says why the tests cannot use their server, or None if they can.
-
-    CREATEDB is not enough: they also create roles and event triggers, and set session_replication_role.
-    """
-    try:
-        with psycopg.connect(url(), connect_timeout=10) as session:
-            role = session.info.user
-            is_superuser = session.execute("SHOW is_superuser").fetchone() == ("on",)
-    except psycopg.Error as error:
-        reason = str(error).splitlines()[0]
-        return f"The tests cannot open the database “postgres”: {reason}. Correct DATABASE_URL, {OR_EMBEDDED}"
-    if not is_superuser:
-        return f"The tests need a Postgres superuser, and “{role}” is not one. Name one in DATABASE_URL, {OR_EMBEDDED}"
-    return None
 
 
 def create(name: str) -> str:

@@ -9,12 +9,14 @@ import sys
 
 import psycopg
 
+from tests.helpers import server
 from winecellar import embedded_postgres
 from winecellar.config import shell
 from winecellar.config.published_key import PUBLISHED_KEY
 
 OF_THE_TESTS = (
-    *("SUITE", "ONLY", "JOBS", "PG", "SEED", "MINUTES", "SOAK*", "BROWSER_TESTS", "FUZZ_SEED", "MODEL_EXAMPLES"),
+    *("SUITE", "ONLY", "JOBS", "PG", "DJANGO", "SEED", "MINUTES", "SOAK*"),
+    *("BROWSER_TESTS", "FUZZ_SEED", "MODEL_EXAMPLES"),
     *("PYTEST_*", "PY_COLORS", "HYPOTHESIS_*", "COVERAGE_*", "PLAYWRIGHT_*", "CI"),
 )
 PROXIES = ("http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
@@ -23,8 +25,11 @@ OF_ANOTHER_SERVER = ("DATABASE_URL", shell.OF_POSTGRES)
 
 
 def set_variables() -> None:
-    server = OF_ANOTHER_SERVER if os.environ.get("DATABASE_URL") else ()
-    shell.keep_only(*OF_THE_TESTS, *FOR_INSTALLING, *server)
+    if os.environ.get("DATABASE_URL"):
+        shell.keep_only(*OF_THE_TESTS, *FOR_INSTALLING, *OF_ANOTHER_SERVER)
+        os.environ["DATABASE_URL"] = server.url("postgres")  # the database that it named may be a site's
+    else:
+        shell.keep_only(*OF_THE_TESTS, *FOR_INSTALLING)
     if any(name in os.environ for name in PROXIES):
         exempt = os.environ.get("no_proxy") or os.environ.get("NO_PROXY", "")
         os.environ["no_proxy"] = f"localhost,127.0.0.1,{exempt}"

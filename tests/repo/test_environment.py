@@ -33,6 +33,6 @@ def test_the_variables_of_another_project_are_dropped_and_those_of_the_tests_sta
     assert ours.items() <= found.items()
 
 
-def test_a_database_url_keeps_the_variables_of_postgres():
-    server = {"DATABASE_URL": databases.url(), "PGPASSWORD": "secret"}
-    assert server.items() <= read_variables_of_tests(**server).items()
+def test_a_database_url_keeps_its_server_and_the_variables_of_postgres_but_not_its_database():
+    found = read_variables_of_tests(DATABASE_URL=databases.url("shop"), PGPASSWORD="secret")
+    assert (found["DATABASE_URL"], found["PGPASSWORD"]) == (databases.url("postgres"), "secret")

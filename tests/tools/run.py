@@ -20,6 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests import ROOT
+from tests.helpers import server
 from tests.helpers.results import read_failures
 
 BIN = Path(sys.executable).parent
@@ -64,14 +65,18 @@ def main(arguments: list[str]) -> int:
     except LookupError as error:
         print(error, file=sys.stderr)
         return 1
+    problem = server.find_server_problem() if os.environ.get("DATABASE_URL") else None
+    if problem and suite != "test":
+        print(problem, server.REMEDY, file=sys.stderr)
+        return 1
+    if problem:  # the variable is most likely another project's
+        print(f"Ignoring DATABASE_URL. {problem}", flush=True)
+        del os.environ["DATABASE_URL"]
     from tests.helpers import environment  # starts Postgres
 
     try:
         if "--checks-only" in arguments:
             repeats = _run_checks()
-        elif problem := _find_server_problem():
-            print(problem, file=sys.stderr)
-            return 1
         elif suite == "soak" or only:
             repeats = run_tests([*only, *arguments], results / "durations.tsv")
         else:
@@ -79,6 +84,8 @@ def main(arguments: list[str]) -> int:
     finally:
         if environment.started:
             environment.embedded_postgres.default().stop()
+    if problem:
+        print("This run used the embedded Postgres, and not the server in DATABASE_URL.")
     _report(repeats, results / "repeat")
     return 1 if repeats else 0
 
@@ -99,13 +106,6 @@ def find_area(area: str) -> list[str]:
         return found
     names = ", ".join(sorted({folder.name for folder in folders}))
     raise LookupError(f"ONLY: There are no tests “{area}”. Name a file, or one of these folders: {names}.")
-
-
-def _find_server_problem() -> str | None:
-    """Asks what pytest would ask, before the checks bury the answer in their output."""
-    from tests.helpers import databases  # only after tests.helpers.environment
-
-    return databases.find_server_problem()
 
 
 def _run_suite(suite: str, arguments: list[str], results: Path) -> list[str]:
