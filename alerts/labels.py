@@ -122,14 +122,17 @@ SERVICE_ACCEPTED = "The service accepted it."
 SERVICE_REFUSED = "The service did not accept it."
 SERVICE_SILENT = "No server answered. Check that it is running, and that the address is right."
 SERVICE_NOT_ENCRYPTED = "No encrypted connection could be made. Check that the server has a valid certificate."
-SERVICE_UNSUPPORTED = "This site can no longer send to this service."
+SERVICE_UNSUPPORTED = "This site cannot send to this service."
 SERVICE_RATE_LIMIT = "The service accepts no more messages from us at the moment."
 SERVER_ANSWERED = "The server answered {status}."
 SERVER_REDIRECTED = "The server answered {status}, a redirect, which we do not follow."
 
 # Managing channels.
 WEBHOOK_HELP = "For a webhook: its https address."
-WEBHOOK_OR_SERVICE_HELP = WEBHOOK_HELP + " For {services}: the Apprise address, such as tgram://token/chat."
+WEBHOOK_OR_SERVICE_HELP = (
+    "For Discord, Slack or your own program: the webhook URL. "
+    "For {services}: the Apprise address, such as tgram://token/chat."
+)
 OWN_SERVER_HELP = (
     "For ntfy, Gotify or Home Assistant on a server that this site allows: "
     "ntfy://server/topic, gotify://server/token or hassio://server/token."
@@ -148,6 +151,17 @@ HTTPS_ONLY = "The address must start with https://."
 UNKNOWN_SCHEME = "The address must start with {others} or {last}."
 INVALID_ADDRESS = "The address is too long or has invalid characters. Leave out “?” and everything after it."
 INVALID_FOR_SERVICE = "This is not a valid {service} address. Apprise’s documentation describes the format."
+CHAT_UNAVAILABLE = "This site cannot send to {chat}. Its operator can install winecellar[channels]."
+NOT_A_CHAT_WEBHOOK = {
+    "Discord": (
+        "This is not a Discord webhook URL. Copy one from the channel’s settings, under Integrations. "
+        "It looks like https://discord.com/api/webhooks/ID/TOKEN."
+    ),
+    "Slack": (
+        "This is not the URL of an incoming webhook. Copy one from your Slack app’s settings, under Incoming Webhooks. "
+        "It looks like https://hooks.slack.com/services/T…/B…/TOKEN."
+    ),
+}
 SERVER_NOT_ALLOWED = "This site does not send alerts to {server}. Its operator can add that to ALERT_SERVERS."
 TOPIC_MISSING = "Add a topic after the server, as in ntfy://server:8080/wine."
 TELEGRAM_CONNECTED = "Connected. You’ll get your price alerts here."

@@ -16,6 +16,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from alerts import labels
+from alerts.deliver.channels import chat_urls
 from alerts.models import Alert
 from alerts.services import AlertRequest
 from alerts.views.widgets import NO, YES, LongSelect, WineIdsField, YesNoField
@@ -282,4 +283,5 @@ class ChannelForm(forms.Form):
         text = labels.WEBHOOK_OR_SERVICE_HELP if services else labels.WEBHOOK_HELP
         if services and settings.ALERT_SERVERS:
             text += f" {labels.OWN_SERVER_HELP}"
-        self.fields["address"].help_text = text.format(services=", ".join(services))
+        without_url = [name for name in services if name not in chat_urls.CHAT_OF_DOMAIN.values()]
+        self.fields["address"].help_text = text.format(services=", ".join(without_url))

@@ -78,7 +78,7 @@ def test_without_apprise_services_are_refused(
     monkeypatch.setattr(apprise_services, "installed", None)
     with pytest.raises(RefusedServiceError, match="must start with https://"):
         read_address(GOOD["discord"])
-    assert failure_of(GOOD["discord"]) == "This site can no longer send to this service."
+    assert failure_of(GOOD["discord"]) == "This site cannot send to this service."
 
 
 def failure_of(address: str) -> str:

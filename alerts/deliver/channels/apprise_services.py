@@ -15,7 +15,7 @@ from urllib.parse import quote, unquote_to_bytes, urlsplit
 from django.conf import settings
 
 from alerts import labels
-from alerts.deliver.channels import apprise_failures, plain_text
+from alerts.deliver.channels import apprise_failures, chat_urls, plain_text
 from security import safe_http
 
 if find_spec("apprise") is not None:
@@ -30,7 +30,7 @@ SERVICES = {
     "pbul": ("Pushbullet", {"api.pushbullet.com"}),
     "pover": ("Pushover", {"api.pushover.net"}),
     "prowl": ("Prowl", {"api.prowlapp.com"}),
-    "slack": ("Slack", {"slack.com", "hooks.slack.com"}),
+    "slack": ("Slack", {"slack.com", "hooks.slack.com", "hooks.slack-gov.com"}),
     "tgram": ("Telegram", {"api.telegram.org"}),
 }
 # By scheme: the services whose address names their server. The schemes that end with an s use https.
@@ -82,6 +82,16 @@ def read_address(text: str) -> str:
         _check_public_topic(text)
         return "ntfy.sh"
     return name
+
+
+def read_chat_url(url: str, *, chat: str) -> str:
+    """Returns the Apprise address for a URL on a host of Discord or Slack. Raises RefusedServiceError."""
+    if installed is None:
+        raise RefusedServiceError(labels.CHAT_UNAVAILABLE.format(chat=chat))
+    address = chat_urls.to_apprise(url)
+    if address is None:
+        raise RefusedServiceError(labels.NOT_A_CHAT_WEBHOOK[chat])
+    return address
 
 
 def send(address: str, *, title: str, text: str) -> None:
@@ -138,7 +148,17 @@ def _open(address: str) -> Any:
         pgp_autogen=False,
         pem_autogen=False,
     )
+    if address.startswith("discord://") and chat_urls.THREAD_OPTION in address:
+        return _open_thread(address, asset)
     return installed.Apprise.instantiate(_encode_password(address), asset=asset)
+
+
+def _open_thread(address: str, asset: Any) -> Any:
+    """Opens a thread of Discord. Given as an option, it would make each message a card that links to Apprise."""
+    webhook, _, thread = address.partition(chat_urls.THREAD_OPTION)
+    webhook_id, _, token = webhook.removeprefix("discord://").partition("/")
+    arguments = {"schema": "discord", "webhook_id": webhook_id, "webhook_token": token, "thread": thread}
+    return installed.Apprise.instantiate(arguments, asset=asset)
 
 
 def _encode_password(address: str) -> str:

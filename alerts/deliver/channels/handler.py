@@ -21,7 +21,7 @@ from django.utils import timezone
 
 from alerts import labels
 from alerts.deliver.attempts import begin_attempts
-from alerts.deliver.channels import apprise_services
+from alerts.deliver.channels import apprise_services, chat_urls
 from alerts.deliver.channels.apprise_failures import NotDeliveredError, ServiceRateLimitError, describe_status
 from alerts.deliver.channels.retry import (
     AttemptResult,
@@ -154,7 +154,9 @@ def _restore_price(notification: Notification, stated: dict[str, Any]) -> None:
 def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
     channel, notification = delivery.channel, delivery.notification
     address = unseal(channel.sealed_address).decode()
-    if channel.kind == Channel.Kind.WEBHOOK:
+    if chat_address := chat_urls.to_apprise(address):  # some stored webhooks have a URL of Discord or Slack
+        address = chat_address
+    elif channel.kind == Channel.Kind.WEBHOOK:
         secrets = [unseal(sealed) for sealed in _sealed_secrets(channel, now)]
         body = make_cloud_event(delivery)
         return WebhookPost(address, body, _signed_headers(webhook_id(delivery), body, secrets=secrets, now=now))

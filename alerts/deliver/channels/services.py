@@ -16,7 +16,7 @@ from django.contrib.auth import get_user_model
 from django.db import IntegrityError, transaction
 
 from alerts import labels
-from alerts.deliver.channels import apprise_services
+from alerts.deliver.channels import apprise_services, chat_urls
 from alerts.eligibility import has_confirmed_address
 from alerts.events import delivery_command
 from alerts.models import AtomFeed, Channel, ChannelDelivery
@@ -36,7 +36,8 @@ class ChannelRefusedError(Exception):
 def add_channel(*, user_id: int, address: str, now: datetime) -> tuple[Channel, str | None]:
     """Adds a webhook or service and emails the owner; returns the channel, and a webhook's secret, shown only once."""
     with transaction.atomic():
-        if address.lower().startswith(("http://", "https://")):
+        is_url = address.lower().startswith(("http://", "https://"))
+        if is_url and chat_urls.find_chat(address) is None:
             channel, secret = add_webhook(user_id=user_id, url=address, now=now)
             _notify_owner(user_id, "channel_added", channel=f"The webhook {channel}")
             return channel, secret
@@ -65,9 +66,13 @@ def add_webhook(*, user_id: int, url: str, now: datetime) -> tuple[Channel, str]
 
 
 def add_service(*, user_id: int, address: str, now: datetime) -> Channel:
-    """Adds a chat or push service by its Apprise address."""
+    """Adds a chat or push service by its Apprise address, or Discord or Slack by a webhook URL."""
+    name = chat_urls.find_chat(address)
     try:
-        name = apprise_services.read_address(address)
+        if name is None:
+            name = apprise_services.read_address(address)
+        else:
+            address = apprise_services.read_chat_url(address, chat=name)
     except apprise_services.RefusedServiceError as error:
         raise ChannelRefusedError(str(error)) from error
     return _add(user_id, Channel.Kind.APPRISE, address, shown=name, sealed_secret="", now=now)
@@ -103,10 +108,12 @@ def _lock_owner(user_id: int) -> None:
 
 
 def _address(channel: Channel) -> str | None:
+    """Returns the address to which the channel's notifications are sent, if it can be read."""
     try:
-        return unseal(channel.sealed_address).decode()
+        address = unseal(channel.sealed_address).decode()
     except UnreadableError:
         return None
+    return chat_urls.to_apprise(address) or address
 
 
 def rotate_secret(*, channel: Channel, now: datetime) -> str:

@@ -197,6 +197,7 @@ def test_a_webhooks_secret_is_shown_once_and_never_kept_in_the_browser(as_alice:
         ("https://169.254.169.254/latest", "not on the public internet"),
         ("file:///etc/passwd", "must start with https://, discord://"),
         ("tgram://nonsense", "not a valid Telegram address"),
+        ("https://discord.com/channels/1001/1002", "https://discord.com/api/webhooks/ID/TOKEN"),
         ("x" * 700, "at most 600"),
         ("https://hooks.example.org/\x00", "Null characters"),
     ],
@@ -214,6 +215,14 @@ def test_a_service_is_added_by_its_apprise_address(as_alice: Client) -> None:
     as_alice.post(f"{SETTINGS}/channels", {"address": "ntfy://my-wines"})
     assert (Channel.objects.get().kind, str(Channel.objects.get())) == ("apprise", "ntfy.sh")
     assert "my-wines" not in text(as_alice, SETTINGS)
+
+
+def test_a_chat_is_added_by_its_webhook_url_and_gets_no_signing_secret(as_alice: Client) -> None:
+    url = "https://discord.com/api/webhooks/4174216298/made-up-token"
+    page = as_alice.post(f"{SETTINGS}/channels", {"address": url}, follow=True).content.decode()
+    assert "Discord was added." in page
+    assert "made-up-token" not in page
+    assert not SECRET.search(page)
 
 
 @pytest.mark.slow
