@@ -10,6 +10,7 @@ import pytest
 from django.db import connection, transaction
 from django.utils import timezone
 
+from jobs import maintenance
 from jobs.errors import TransientError
 from jobs.event_history import store as journeys
 from jobs.incidents.snapshot import read_subscriptions
@@ -157,6 +158,14 @@ def test_while_one_is_at_a_partition_nobody_else_gets_anything_of_it_or_waits(se
         assert (beside.messages, beside.crashed) == ([], None), "it is at work, and not dead"
         batch.end()
     assert events(take()) == ids[1:]
+
+
+def test_a_worker_that_has_not_heard_of_a_pause_yet_takes_nothing(send: Any, one_partition: None) -> None:
+    ids = send("a")
+    maintenance.pause(name="strict")
+    assert events(take()) == []
+    maintenance.resume(name="strict")
+    assert events(take()) == ids
 
 
 def test_a_key_in_backoff_parks_only_itself(send: Any, one_partition: None) -> None:

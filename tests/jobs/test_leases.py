@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from django.db import connection, transaction
 
+from jobs import maintenance
 from jobs.models import Delivery, Subscription
 from jobs.processes import registry
 from jobs.queue import ISOLATED, Partition, leases, settle
@@ -40,6 +41,26 @@ def test_a_claim_waits_for_nobody(send: Any) -> None:
         settling.end()
 
 
+def test_a_claim_by_priority_waits_for_nobody(send: Any) -> None:
+    ids = send("a", "b", type_="do_outside")
+    Delivery.objects.update(priority=5)
+    with elsewhere() as other, transaction.atomic():
+        settling = Open(other, lambda: rows("SELECT 1 FROM jobs_delivery WHERE event_id = %s FOR UPDATE", ids[0]))
+        rows("SELECT set_config('lock_timeout', '1s', true)")  # so that a claim that waits fails, and does not hang
+        assert events(claim(by_priority=True)) == ids[1:]
+        settling.end()
+
+
+@pytest.mark.parametrize("priority", [0, 5], ids=["the oldest", "the most urgent"])
+def test_a_worker_that_has_not_heard_of_a_pause_yet_leases_nothing(send: Any, priority: int) -> None:
+    ids = send("a", type_="do_outside")
+    Delivery.objects.update(priority=priority)
+    maintenance.pause(name="outside")
+    assert events(claim(by_priority=True)) == []
+    maintenance.resume(name="outside")
+    assert events(claim(by_priority=True)) == ids
+
+
 def test_a_thousand_deliveries_in_backoff_hold_up_no_other(send: Any) -> None:
     send(*["k"] * 1_000, type_="do_outside")
     with connection.cursor() as cursor:
@@ -71,6 +92,15 @@ def test_what_a_silent_worker_held_comes_one_by_one_and_after_the_second_time_on
     assert [events(claim(1, suspect_crashes=ISOLATED)) for _ in range(3)] == [[one] for one in ids]
     make_visible()
     assert claim().suspect_crashes == 1, "the new one's worker stopped responding too"
+
+
+def test_a_later_lease_keeps_the_time_of_the_first_attempt(send: Any) -> None:
+    ids = send("a", type_="do_outside")
+    claim()
+    first_attempt = Delivery.objects.get().first_received_at
+    make_visible()
+    assert events(claim(suspect_crashes=ISOLATED)) == ids
+    assert Delivery.objects.get().first_received_at == first_attempt
 
 
 def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -> None:

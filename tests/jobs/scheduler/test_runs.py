@@ -138,6 +138,13 @@ def test_a_failed_attempt_waits_and_goes_again_and_the_third_is_the_last(schedul
     assert JobLock.objects.get(job="yearly").token is None
 
 
+def test_a_run_that_failed_after_a_scheduler_saw_it_due_still_waits_for_its_retry(schedule: Any, begin: Any) -> None:
+    assert store.requeue(begin().claimed, SlotOutcome.FAILED, delay=HOUR.total_seconds())
+    assert store.claim_due_run(schedule["yearly"], owner="another") is None
+    let_wait_pass("yearly")
+    assert store.claim_due_run(schedule["yearly"], owner="another") is not None
+
+
 @pytest.mark.parametrize(
     ("error", "ending"),
     [
