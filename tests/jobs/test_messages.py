@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 from jobs import testing
 from jobs.exact_json import dumps_readable
 from jobs.messages import NewMessage, dumps, is_command, new_event_id
-from jobs.outbox import publish
+from jobs.outbox import follow_up, publish
 
 Row = namedtuple("Row", "id inner")
 DOCUMENTS = st.recursive(
@@ -125,3 +125,8 @@ def test_ordinary_values_come_back_as_the_reference_says():
     (message,) = testing.published()
     assert repr(message.body["values"]) == repr([back for _, back in values])
     assert message.key == values[0][1]
+
+
+def test_what_follows_from_a_corrected_message_is_not_bound_to_its_subscription() -> None:
+    corrected = {"tenant": "north", "only_for": "strict", "readapted_from": "7"}
+    assert follow_up(corrected, caused_by="evt_1") == {"tenant": "north", "caused_by": "evt_1"}
