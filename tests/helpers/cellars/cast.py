@@ -93,7 +93,8 @@ def losing_lock(*, after: int) -> Fenced:
 def value(slot: datetime = SLOT, **options: Any) -> ValuationTotals:
     options.setdefault("fenced", unfenced)
     options.setdefault("progress", lambda *_, **__: None)
-    return value_cellars(slot=slot, now=slot + timedelta(minutes=1), **options)
+    options.setdefault("now", slot + timedelta(minutes=1))
+    return value_cellars(slot=slot, **options)
 
 
 def valuation(of: Cellar | None = None, slot: datetime = SLOT) -> Valuation:

@@ -12,7 +12,7 @@ from django.conf import LazySettings
 from django.db import connection, transaction
 
 from jobs.errors import LockLostError
-from pricing.models import Availability, ExchangeRate, Offer
+from pricing.models import Availability, ExchangeRate, Offer, PriceHistory
 from pricing.money.reference_rates import reference_rates
 from tests.helpers.cast import merchant, wine
 from tests.helpers.cellars.cast import (
@@ -28,7 +28,7 @@ from tests.helpers.cellars.cast import (
     value,
 )
 from tests.helpers.cellars.reference import ShopPrice, Valuer
-from winecellar.cellars.models import FrozenPrice, Night, Valuation, ValuationLines
+from winecellar.cellars.models import Cellar, FrozenPrice, Night, Valuation, ValuationLines
 from winecellar.cellars.valuation import nightly, values_now
 from winecellar.cellars.valuation.history import list_valuation_lines
 from winecellar.cellars.valuation.rates import rates_on
@@ -75,6 +75,25 @@ def test_a_price_that_came_after_the_slot_does_not_count_and_the_one_before_it_d
     bottle(one)
     value()
     assert valuation().value == D("155.00")
+
+
+def test_an_offer_that_changed_after_the_slot_has_the_earlier_price_of_its_own_terms() -> None:
+    history("155.00", of=wine(), by=merchant(), hours=10)
+    history("120.00", of=wine(), by=merchant(), hours=5)
+    PriceHistory.objects.filter(price_usd=120).update(terms="case_6")
+    offered("99.00", hours=-1, seen=-1)
+    bottle(wine())
+    value()
+    assert valuation().value == D("155.00")
+
+
+def test_an_offer_that_was_withdrawn_after_the_slot_still_counts_that_night() -> None:
+    offered("100.00")
+    offered("120.00", by=merchant("083", "La Cave"))
+    Offer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(hours=1))
+    bottle(wine())
+    value()
+    assert valuation().value == D("100.00")
 
 
 def test_a_wine_first_offered_after_the_slot_has_no_offer_that_night() -> None:
@@ -134,6 +153,17 @@ def test_an_offer_in_other_money_is_worth_itself_in_a_cellar_of_that_money_whate
     assert valuation(cellar("bob")).value == D("110.00")
 
 
+def test_a_night_that_is_valued_days_later_has_the_rates_of_its_own_day() -> None:
+    later = SLOT + timedelta(days=2)
+    for day, rate in ((NIGHT, "1.25"), (later.date(), "1.60")):
+        ExchangeRate.objects.create(currency="EUR", day=day, per_eur=1, source="ecb")
+        ExchangeRate.objects.create(currency="USD", day=day, per_eur=D(rate), source="ecb")
+    offered("200.00")
+    bottle(wine(), inside=cellar(currency="EUR"))
+    value(now=later)
+    assert (valuation().value, valuation().usd_rate) == (D("160.00"), D("0.8"))
+
+
 @pytest.mark.parametrize(("days", "is_loaded"), [(-1, False), (0, True), (3, True)])
 def test_the_rate_of_a_day_is_the_last_published_on_it_or_before(days: int, is_loaded: bool) -> None:
     for code, rate in (("EUR", 1), ("USD", D("1.25"))):
@@ -167,6 +197,16 @@ def test_the_nights_rate_is_frozen_in_the_row(rated: dict[str, Decimal]) -> None
     value()
     rated["EUR"] = D("0.5")
     assert (valuation().currency, valuation().usd_rate, valuation().value) == ("EUR", D("0.8123456789"), D("81.23"))
+
+
+def test_a_missed_night_does_not_move_the_next_one_by_the_rate_of_a_new_currency(rated: dict[str, Decimal]) -> None:
+    offered("100.00", hours=200)
+    bottle(wine())
+    value()
+    Cellar.objects.update(currency="EUR")
+    rated["EUR"] = D("0.5")
+    value(SLOT - timedelta(days=1))
+    assert (valuation().currency, valuation().price_change) == ("USD", 0)
 
 
 def test_each_cellar_of_a_chunk_says_whether_a_part_of_its_value_was_converted(rated: dict[str, Decimal]) -> None:
