@@ -114,7 +114,7 @@ chosen AS MATERIALIZED (
       AND (first.suspect IS NULL OR id < first.suspect OR id = first.ready AND crashes <= %(suspect_crashes)s)
 ),
 -- 7. Deletes them. The commit makes this their acknowledgement. `visible_at` spares a delivery that was leased during
---    this statement: Postgres 16.4, unlike 16.15 and 18, would still match the changed row by its old ctid.
+--    this statement. Postgres 18 sees to that itself, but 16.4 still matches the changed row by its old ctid.
 taken AS (
     DELETE FROM jobs_delivery WHERE ctid = ANY (ARRAY(SELECT place FROM chosen)) AND visible_at <= clock_timestamp()
     RETURNING id, message_id, published_at, event_id, receive_count, first_received_at, failures

@@ -7,7 +7,7 @@ import pytest
 
 from alerts.deliver.channels import apprise_services, chat_urls, services
 from alerts.models import Channel, ChannelDelivery
-from jobs.worker.process.worker import drain
+from jobs.worker.process.draining import drain
 from security.encryption import unseal
 from tests.alerts.test_apprise_services import answer_with
 from tests.helpers.cast import NOW, alert, person, price
