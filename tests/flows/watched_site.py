@@ -4,14 +4,13 @@ Handlers are simulated: a job's run succeeds at once, and the worker acknowledge
 """
 
 from collections.abc import Iterator
-from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from types import SimpleNamespace
 
 import pytest
 from django.core import mail
-from django.db import transaction
+from django.db import connection, transaction
 from django.utils import timezone
 
 from jobs.apps import sync_after_migrate
@@ -29,19 +28,10 @@ from jobs.scheduler.job import load_schedule
 from jobs.scheduler.scheduler import Scheduler
 from jobs.slots import SlotOutcome
 from pricing.events import PriceChanged
+from tests.helpers import database_clock
 from tests.jobs.scheduler.conftest import Inline
 
 STEP, MINUTE, HOUR, DAY = timedelta(seconds=15), timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
-CLOCKS = ("clock_timestamp", "statement_timestamp", "now")
-MOVED_CLOCK = """
-CREATE FUNCTION public.{name}() RETURNS timestamptz LANGUAGE sql {volatility}
-RETURN pg_catalog.{name}() + coalesce(nullif(current_setting('test.clock_ahead', true), ''), '0')::interval
-"""
-CLOCK_DEFAULTS = r"""
-SELECT format('ALTER TABLE ONLY %%s ALTER %%I SET DEFAULT %%s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid))
-FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)
-WHERE pg_get_expr(adbin, adrelid) = ANY (%s)
-"""
 # A scheduler has planned these meanwhile. Saving thousands of them would take seconds.
 SKIP_FREQUENT_SLOTS = """
 UPDATE jobs_job SET noted_until = greatest(noted_until, now() - interval '1 hour') WHERE cron ~ '( [*]){4}$'
@@ -57,21 +47,6 @@ WITH due AS (
 )
 SELECT subscription_id, part, count(*) FROM handled GROUP BY 1, 2
 """
-
-
-@contextmanager
-def movable_database_clock() -> Iterator[None]:
-    """Hides Postgres's clocks, in this session and in the defaults of columns, behind ones that can be ahead."""
-    rows = database.fetch_tuples(CLOCK_DEFAULTS, [[f"{name}()" for name in CLOCKS]])
-    set_defaults = "; ".join(statement for (statement,) in rows)
-    for name in CLOCKS:
-        database.execute(MOVED_CLOCK.format(name=name, volatility="VOLATILE" if name == CLOCKS[0] else "STABLE"))
-    database.execute(f"SET search_path = public, pg_catalog; {set_defaults}")
-    try:
-        yield
-    finally:
-        database.execute(f"RESET search_path; {set_defaults}")
-        database.execute(f"DROP FUNCTION {', '.join(f'public.{name}' for name in CLOCKS)}")
 
 
 class SimulatedRuns(Inline):
@@ -126,8 +101,7 @@ class ShippedSite:
     def move_clock(self, time: timedelta) -> None:
         """Lets time pass in which nothing runs."""
         self.now += time
-        ahead = "(%s::timestamptz - pg_catalog.clock_timestamp())::text"
-        database.fetch_value(f"SELECT set_config('test.clock_ahead', {ahead}, false)", [self.now])
+        database_clock.move(connection.cursor(), self.now)
 
     def run_for(self, time: timedelta, step: timedelta = STEP) -> None:
         """Lets the processes run. With a longer `step` they do only that often what they would do every 15 seconds."""
@@ -199,8 +173,11 @@ def site(transactional_db, settings, monkeypatch) -> Iterator[ShippedSite]:
     settings.ALARM_MAIL_TO = ["ops@winecellar.example"]
     monkeypatch.setattr(f"{settings.HOOKS}.MAY_BE_OFF", False)  # a server
     worker_counters.take()  # what other tests left uncounted
-    with movable_database_clock():
+    database_clock.install(connection.cursor())
+    try:
         made = ShippedSite()
         monkeypatch.setattr(timezone, "now", lambda: made.now)
         monkeypatch.setattr(monitor, "datetime", SimpleNamespace(now=lambda zone: made.now))
         yield made
+    finally:
+        database_clock.remove(connection.cursor())

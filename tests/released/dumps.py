@@ -1,13 +1,21 @@
-"""Restores the databases of the releases."""
+"""Restores the databases of the releases, and lets them live at the time of their dumps.
+
+By the real calendar, their snoozes would end and their prices would lapse, and jobs would have years to catch up on.
+"""
 
 import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import UTC, datetime
 from functools import cache
 
+import psycopg
+import pytest
 from django.db import connection
+from django.utils import timezone
 
+from tests.helpers import database_clock
 from tests.helpers.feeds.server import database_url
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
@@ -23,18 +31,38 @@ def restore(release: str, url: str) -> None:
 
 
 @contextmanager
+def at_its_time(url: str) -> Iterator[dict[str, str]]:
+    """Lets the clocks of a restored database, and Django's, run on from its last message. Open sessions keep theirs.
+
+    Yields the variables that give another process the same clock.
+    """
+    with psycopg.connect(url, autocommit=True) as session:
+        [(last_message_at,)] = session.execute("SELECT max(published_at) FROM jobs_message")
+        database_clock.install(session)
+        database_clock.move(session, last_message_at)
+        [(ahead,)] = session.execute("SELECT current_setting('test.clock_ahead')::interval")
+        for setting in ("search_path", "test.clock_ahead"):
+            session.execute(f'ALTER DATABASE "{session.info.dbname}" SET {setting} FROM CURRENT')
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(timezone, "now", lambda: datetime.now(UTC) + ahead)
+        yield {"PYTHONPATH": str(HERE / "moved_clock"), "CLOCK_AHEAD_SECONDS": str(ahead.total_seconds())}
+
+
+@contextmanager
 def connect_to(release: str) -> Iterator[None]:
-    """Leads the default connection to a copy of the release's database, which is not migrated yet."""
+    """Leads the default connection to a copy of the release's database, at its time and not migrated yet."""
     tests = connection.settings_dict["NAME"]
     name = f"released_{tests}"
     with connection.cursor() as cursor:
         cursor.execute(f'DROP DATABASE IF EXISTS "{name}" WITH (FORCE)')
         cursor.execute(f'CREATE DATABASE "{name}"')
-    restore(release, database_url().replace(f"/{tests}", f"/{name}", 1))
+    url = database_url().replace(f"/{tests}", f"/{name}", 1)
+    restore(release, url)
     connection.close()
     connection.settings_dict["NAME"] = name
     try:
-        yield
+        with at_its_time(url):
+            yield
     finally:
         connection.close()
         connection.settings_dict["NAME"] = tests

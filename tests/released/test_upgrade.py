@@ -55,7 +55,7 @@ from pricing.price_rules import PriceObservation
 from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
 from tests.alerts.test_apprise_services import answer_with
-from tests.helpers import databases
+from tests.helpers import database_clock, databases
 from tests.helpers.cast import described
 from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
@@ -125,6 +125,15 @@ def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
     assert {column for column in changed if column.partition(".")[0] not in DISCARDED} == set()
 
 
+def test_every_clock_shows_the_time_of_its_last_message(upgraded: Values) -> None:
+    with connection.cursor() as cursor:
+        [(last_message_at,)] = cursor.execute("SELECT max(published_at) FROM jobs_message")
+        [clocks] = cursor.execute("SELECT now(), statement_timestamp(), clock_timestamp()")
+    column_default = Merchant.objects.create(id="mch_new", name="New Wines").created_at
+    for time in (*clocks, column_default, timezone.now()):
+        assert last_message_at <= time < last_message_at + timedelta(hours=1)
+
+
 def test_each_table_has_the_rows_that_the_release_counted(upgraded: Values, request: pytest.FixtureRequest) -> None:
     counted = json.loads((HERE / request.node.callspec.params["upgraded"] / "rows.json").read_text())
     counted.pop("accounts_session", None)  # the dump of 2be6da4 has one less than was counted
@@ -165,7 +174,8 @@ def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, re
     matched = set(
         Listing.objects.exclude(wine=None).exclude(title__regex="In Bond|Duty Paid").values_list("pk", "wine")
     )
-    waiting = list(Listing.objects.filter(wine=None, set_aside_at=None).values_list("pk", flat=True))
+    readable = Listing.objects.exclude(title__endswith="Jeroboam")  # that can be three litres or more
+    waiting = list(readable.filter(wine=None, set_aside_at=None).values_list("pk", flat=True))
     assert bool(waiting) == (request.node.callspec.params["upgraded"] == "beb14174")
     run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
     load_schedule()["match-listings"].handler(run)
@@ -400,6 +410,7 @@ def send_price(merchant_id: str, wine_id: str, price: int) -> None:
 
 def set_clock(monkeypatch: pytest.MonkeyPatch, start: datetime) -> None:
     """Moves the clock on whenever it is read, so that no email waits for the pause after another."""
+    database_clock.move(connection.cursor(), start)
     minutes = count()
     for clock in (timezone, database):
         monkeypatch.setattr(clock, "now", lambda: start + timedelta(minutes=next(minutes)))
@@ -407,7 +418,6 @@ def set_clock(monkeypatch: pytest.MonkeyPatch, start: datetime) -> None:
 
 @pytest.fixture
 def without_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Starts the clock just after the release's last message, whatever today's date is."""
     set_clock(monkeypatch, Delivery.objects.latest("published_at").published_at)
 
 

@@ -55,7 +55,7 @@ def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest
     databases.create(COPY)
     with empty_database(SOURCE), django_db_blocker.unblock():
         dumps.restore(PREVIOUS_RELEASE, databases.url(SOURCE))
-        with connected_to(SOURCE):
+        with dumps.at_its_time(databases.url(SOURCE)), connected_to(SOURCE):
             call_command("migrate", verbosity=0)
             # The newest offer is a special one, whose ID Django does not look at when it resets the sequence.
             connection.cursor().execute("UPDATE pricing_specialoffer SET id = nextval('pricing_offer_id_seq')")

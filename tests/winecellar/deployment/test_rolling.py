@@ -15,7 +15,6 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
-from datetime import UTC, datetime
 from decimal import Decimal
 from pathlib import Path
 from urllib.request import urlopen
@@ -23,6 +22,7 @@ from urllib.request import urlopen
 import psycopg
 import pytest
 from django.db import connection
+from django.utils import timezone
 
 from tests import ROOT
 from tests.jobs.processes.conftest import WAIT_TIMEOUT, database_url, wait_until
@@ -77,7 +77,7 @@ class Merchant(threading.Thread):
             number += 1
             wine, terms = self._random.choice(self.wines), self._random.choice(TERMS)
             price = 100 + number % 50
-            self._send(write_body([SentPrice(wine, Decimal(price), datetime.now(UTC), terms=terms)]), f"{number}")
+            self._send(write_body([SentPrice(wine, Decimal(price), timezone.now(), terms=terms)]), f"{number}")
             self.last_prices[wine, terms] = price
             time.sleep(0.01)
 
@@ -114,10 +114,9 @@ def free_port() -> int:
 class Release:
     """Its processes, started from its folder."""
 
-    def __init__(self, folder: Path, url: str, logs: Path) -> None:
+    def __init__(self, folder: Path, url: str, logs: Path, clock: dict[str, str]) -> None:
         self.folder, self.url, self.logs = folder, url, logs
-        self.environment = {**os.environ, "DATABASE_URL": url, "LOG_LEVEL": "INFO", "EMAIL_URL": "memorymail://"}
-        self.environment.pop("PYTHONPATH", None)
+        self.environment = os.environ | clock | {"DATABASE_URL": url, "LOG_LEVEL": "INFO", "EMAIL_URL": "memorymail://"}
         self.running: list[subprocess.Popen[bytes]] = []
 
     def manage(self, *arguments: str) -> str:
@@ -176,8 +175,12 @@ def answers(port: int) -> bool:
 
 @pytest.fixture
 def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
-    both = Release(unpack_previous_release(tmp_path), url, tmp_path), Release(ROOT, url, tmp_path)
-    yield both
+    """The previous release and this version, on the dump of the previous release."""
+    dumps.restore(PREVIOUS_RELEASE, url)
+    old_code = unpack_previous_release(tmp_path)
+    with dumps.at_its_time(url) as clock:
+        both = Release(old_code, url, tmp_path, clock), Release(ROOT, url, tmp_path, clock)
+        yield both
     for release in both:
         for process in release.running:
             process.kill()
@@ -186,7 +189,6 @@ def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
 
 def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple[Release, Release], url: str) -> None:
     before, after = releases
-    dumps.restore(PREVIOUS_RELEASE, url)
     with psycopg.connect(url, autocommit=True) as database:
         merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
         public = "SELECT wine_id FROM pricing_winedocument ORDER BY wine_id"  # the index has no private wines
@@ -247,7 +249,6 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
 ) -> None:
     """Their SQL names columns and tables that no model has."""
     before, after = releases
-    dumps.restore(PREVIOUS_RELEASE, url)
     after.manage("migrate", "-v", "0")
     price_list = tmp_path / "prices.csv"
     price_list.write_text("id,title,price,currency\n1,Rivetto Solenne 2019 750ml,31.00,USD\n")
@@ -283,7 +284,6 @@ def test_the_previous_release_deletes_bottles_and_accounts_and_finds_its_schema_
     releases: tuple[Release, Release], url: str
 ) -> None:
     before, after = releases
-    dumps.restore(PREVIOUS_RELEASE, url)
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
@@ -341,7 +341,6 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
         return [line for line in output.splitlines() if line.startswith("emails:")]
 
     before, after = releases
-    dumps.restore(PREVIOUS_RELEASE, url)
     after.manage("migrate", "-v", "0")
     run(after, "finish(); send(30); run_pending('search-alerts')")
     run(before, "run_pending('alert-matching')")
