@@ -71,6 +71,14 @@ def test_only_released_migrations_are_squashed() -> None:
     assert {key for squash in MigrationLoader(None).replacements.values() for key in squash.replaces} <= released
 
 
+def test_new_migrations_come_after_those_of_the_previous_release_by_name() -> None:
+    """That release takes an unknown migration with an earlier name for another project's."""
+    released = dumps.list_migrations(PREVIOUS_RELEASE)
+    latest = dict(sorted(released))
+    new = MigrationLoader(None).disk_migrations.keys() - released
+    assert [(app, name) for app, name in new if name < latest.get(app, "")] == []
+
+
 @pytest.mark.parametrize(
     ("sql", "rule"),
     [

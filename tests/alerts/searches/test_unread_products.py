@@ -5,7 +5,6 @@ from decimal import Decimal
 from importlib import import_module
 
 import pytest
-from django.db.migrations.loader import MigrationLoader
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -162,8 +161,7 @@ def test_an_operator_hides_a_row_also_in_an_earlier_release(client):
     send(CONCRETO, FOSIL, glass, price=80)
     assert titles() == [FOSIL]
     Listing.objects.update(hidden_at=None)
-    [name] = [name for _, name in MigrationLoader(None).disk_migrations if name.endswith("_unread_documents")]
-    execute(import_module(f"pricing.migrations.{name}").KEEP_HIDDEN)
+    execute(import_module("pricing.migrations.0075_seventh_release").KEEP_HIDDEN)
     assert titles() == [FOSIL]
 
 

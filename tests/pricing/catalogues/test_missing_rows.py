@@ -157,7 +157,7 @@ def test_an_unreadable_row_in_every_file_does_not_keep_missing_wines_for_ever(se
 def upgrade():
     MissingRow.objects.all().delete()
     CatalogueSettings.objects.update(may_have_old_default=True)
-    execute(import_module("pricing.migrations.0065_missing_rows").KEEP_CHOICES)
+    execute(import_module("pricing.migrations.0074_sixth_release").KEEP_CHOICES)
     call_command("run_job", "missing-rows")
 
 

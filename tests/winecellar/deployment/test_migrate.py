@@ -122,7 +122,8 @@ def test_a_migration_that_lost_a_deadlock_is_tried_again(run: Callable[..., str]
 
 
 @pytest.mark.parametrize(
-    ("first_missing", "squash"), [("0020", "0027_second_release"), ("0050", "0059_fourth_release")]
+    ("first_missing", "squash"),
+    [("0020", "0027_second_release"), ("0050", "0059_fourth_release"), ("0072", "0075_seventh_release")],
 )
 def test_a_database_between_two_releases_is_refused_with_the_remedy(first_missing: str, squash: str) -> None:
     with transaction.atomic(), connection.cursor() as cursor:

@@ -30,10 +30,10 @@ def last_rating(name="alice", vintage=None):
 
 
 def date_stored_ratings():
-    migration = import_module("winecellar.cellars.migrations.0024_times_of_stored_ratings").Migration
+    migration = import_module("winecellar.cellars.migrations.0031_sixth_release")
     with connection.cursor() as cursor:
-        for operation in migration.operations:
-            cursor.execute(operation.sql)
+        for statement in migration.FILL_RATING_TIMES:
+            cursor.execute(statement)
 
 
 def test_one_form_writes_a_note_or_takes_out_any_bottles_of_the_wine(alice):

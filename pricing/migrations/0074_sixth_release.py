@@ -1,7 +1,12 @@
-"""Adds the rows that files lack, and what reports say of them."""
+"""Makes the changes of 0.5.0."""
 
-import django.db.models.deletion
+from datetime import UTC
+
+from django.contrib.postgres.fields import ArrayField
 from django.db import migrations, models
+from django.db.models.functions import TruncMinute
+
+from jobs.lib.squashed_migrations import SquashedMigration
 
 # Here and not in the backfill, since workers may not read the admin's log. It names a field by its label of the time.
 KEEP_CHOICES = """
@@ -12,13 +17,24 @@ UPDATE pricing_cataloguesettings SET may_have_old_default = false WHERE merchant
 """
 
 
-class Migration(migrations.Migration):
-    dependencies = [
-        ("admin", "0003_logentry_add_action_flag_choices"),
+class Migration(SquashedMigration):
+    replaces = [
         ("pricing", "0064_page_doubts"),
+        ("pricing", "0065_missing_rows"),
+        ("pricing", "0066_listing_tags"),
+        ("pricing", "0067_listing_years"),
+        ("pricing", "0068_linked_pages"),
+        ("pricing", "0069_page_tags"),
+        ("pricing", "0070_indexes_of_news"),
     ]
+    dependencies = [("admin", "0003_logentry_add_action_flag_choices"), ("pricing", "0063_fifth_release")]
 
     operations = [
+        migrations.AddField(
+            model_name="sitemappage",
+            name="doubts",
+            field=models.JSONField(null=True),
+        ),
         migrations.AddField(
             model_name="cataloguefile",
             name="id_sample",
@@ -61,7 +77,7 @@ class Migration(migrations.Migration):
                     "merchant",
                     models.ForeignKey(
                         db_index=False,
-                        on_delete=django.db.models.deletion.CASCADE,
+                        on_delete=models.CASCADE,
                         related_name="+",
                         to="pricing.merchant",
                     ),
@@ -74,5 +90,49 @@ class Migration(migrations.Migration):
                 ],
             },
         ),
+        migrations.AddField(
+            model_name="listing",
+            name="tags",
+            field=models.CharField(blank=True, db_default="", max_length=1000),
+        ),
+        migrations.AddField(
+            model_name="listing",
+            name="years",
+            field=ArrayField(base_field=models.PositiveSmallIntegerField(null=True), editable=False, null=True, size=3),
+        ),
+        migrations.AddField(
+            model_name="pricesource",
+            name="follows_links",
+            field=models.BooleanField(db_default=False, default=False, editable=False),
+        ),
+        migrations.AddField(
+            model_name="sitemappage",
+            name="depth",
+            field=models.SmallIntegerField(db_default=0),
+        ),
+        migrations.AddField(
+            model_name="sitemappage",
+            name="found_on",
+            field=models.TextField(db_default=""),
+        ),
+        migrations.AddField(
+            model_name="sitemappage",
+            name="links_digest",
+            field=models.TextField(db_default=""),
+        ),
+        migrations.AddField(
+            model_name="sitemappage",
+            name="requests",
+            field=models.SmallIntegerField(db_default=1),
+        ),
+        migrations.AddField(
+            model_name="sitemappage",
+            name="tags",
+            field=models.JSONField(null=True),
+        ),
+        migrations.AddIndex(
+            "arrival", models.Index(TruncMinute("arrived_at", tzinfo=UTC), name="pricing_arrival_minute")
+        ),
+        migrations.AddIndex("biggestdrop", models.Index(name="pricing_biggestdrop_percent", fields=["percent"])),
         migrations.RunSQL(KEEP_CHOICES, migrations.RunSQL.noop),
     ]

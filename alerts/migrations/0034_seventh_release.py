@@ -1,14 +1,15 @@
-"""Turns wines that were found but not yet reported into news to check again, and stops noting unsearched events."""
+"""Makes the changes of 0.6.0."""
 
 from django.db import migrations
 
-# squawk: ban-drop-function: only its triggers call it, and they never fire for 0.5.0.
+from jobs.lib.squashed_migrations import SquashedMigration
 
 RECHECK_FOUND = "UPDATE alerts_alertmatch SET recheck_at = least(recheck_at, found_at) WHERE found_at IS NOT NULL"
 
 
-class Migration(migrations.Migration):
-    dependencies = [("alerts", "0031_wishes")]
+class Migration(SquashedMigration):
+    replaces = [("alerts", "0032_no_found_wines")]
+    dependencies = [("alerts", "0033_sixth_release")]
 
     operations = [
         migrations.RunSQL("DROP FUNCTION alerts_note_unsearched CASCADE"),
