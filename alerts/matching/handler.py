@@ -7,7 +7,7 @@ acknowledgement.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 
 from django.utils import timezone
 
@@ -18,16 +18,9 @@ from alerts.decide.engine import decide_on_alerts
 from alerts.decide.looks import Look, read_look
 from alerts.report.commands import EventAttributes
 from alerts.report.gathering import report_checked, report_new
-from jobs.lib.database import run
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
 from pricing.events import is_part_of_list
-
-# Remove after 0.6.0: 0.5.0 continues from the prices that it has seen last, and from the offers if it has none.
-FORGET_SEEN_PRICES = """
-WITH special AS (DELETE FROM alerts_seenspecialprice WHERE wine_id = ANY(%(wines)s))
-DELETE FROM alerts_seenprice WHERE wine_id = ANY(%(wines)s)
-"""
 
 
 @gc_disabled()
@@ -35,9 +28,7 @@ def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
     now = timezone.now()
     looks = [read_look(message) for message in messages]
-    wine_ids = {look.wine_id for look in looks}
-    _forget_seen_prices(wine_ids)
-    cover = alerts_covering(wine_ids)
+    cover = alerts_covering({look.wine_id for look in looks})
     if not cover.wine_ids:
         return
 
@@ -51,10 +42,6 @@ def match(messages: Sequence[Message]) -> None:
     single_ids = {look.event_id for look in looks if _is_single(look, cover, attributes)}
     report_new(notifications, attributes, single_ids=single_ids, now=now)
     report_checked(checked_ids & cover.by_alert.keys())
-
-
-def _forget_seen_prices(wine_ids: Collection[str]) -> None:
-    run(FORGET_SEEN_PRICES, {"wines": list(wine_ids)}, keep_plan=False)
 
 
 def _is_single(look: Look, cover: Cover, attributes: EventAttributes) -> bool:

@@ -14,7 +14,6 @@ class Migration(SquashedMigration):
     operations = [
         migrations.RunSQL("DROP FUNCTION alerts_note_unsearched CASCADE"),
         migrations.RunSQL(RECHECK_FOUND),
-        # The database keeps these for now: see KEPT_COLUMNS in winecellar/deployment/doctor/schema.py.
         migrations.SeparateDatabaseAndState(
             state_operations=[
                 migrations.RemoveIndex("alertmatch", "alerts_alertmatch_found"),

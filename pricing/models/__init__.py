@@ -42,7 +42,6 @@ from pricing.models.pages import FollowedBottle, PageHost
 from pricing.models.pictures import FetchHost, Picture, WinePicture
 from pricing.models.projections import (
     Availability,
-    BiggestDrop,
     DailyPrice,
     PriceHistory,
     Reduction,
@@ -61,7 +60,6 @@ __all__ = [
     "AnyOffer",
     "Arrival",
     "Availability",
-    "BiggestDrop",
     "BotKey",
     "CatalogueFile",
     "CataloguePiece",

@@ -173,23 +173,6 @@ class Reduction(models.Model):
         return f"{self.wine_id}: {self.percent or 0}% less"
 
 
-# Remove after 0.6.0: 0.5.0 reads and writes this table.
-class BiggestDrop(models.Model):
-    """A wine whose best price fell by 5% or more in a week."""
-
-    wine = models.OneToOneField("pricing.Wine", on_delete=models.CASCADE, primary_key=True, related_name="+")
-    price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS)
-    earlier_price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS)
-    percent = models.DecimalField(max_digits=4, decimal_places=1)
-
-    class Meta:
-        ordering = ("-percent", "wine")
-        indexes = (models.Index(name="pricing_biggestdrop_percent", fields=["percent"]),)
-
-    def __str__(self) -> str:
-        return f"{self.wine_id}: {self.percent}% less"
-
-
 class PriceHistory(models.Model):
     """Every observed price, in the order of publication. Append-only; rebuilt from the message log."""
 

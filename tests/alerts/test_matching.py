@@ -11,13 +11,13 @@ from django.test.utils import CaptureQueriesContext
 
 from alerts.decide import loading
 from alerts.events import ALERT_CREATED
-from alerts.models import Alert, Decision, Notification, SeenPrice
+from alerts.models import Alert, Decision, Notification
 from jobs import maintenance
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.outbox import publish
 from jobs.worker.process.draining import drain
-from tests.helpers.cast import NOW, alert, merchant, price, wine
+from tests.helpers.cast import alert, merchant, price, wine
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -297,14 +297,6 @@ def test_a_batch_of_any_size_makes_the_same_number_of_queries() -> None:
         return round(len(queries) / batches)
 
     assert cost(60) <= cost(4) + 2
-
-
-def test_the_previous_release_starts_from_the_offers_of_a_wine_that_this_one_has_matched() -> None:
-    for seen in (wine("matched"), wine("other")):
-        SeenPrice.objects.create(wine=seen, merchant=merchant(), price_usd=150, occurred_at=NOW, event_id="evt_1")
-    price("140.00", of=wine("matched"))
-    drain(["alert-matching"])
-    assert SeenPrice.objects.get().wine_id == "wn_other"
 
 
 def test_an_alert_created_while_a_price_is_queued_is_covered_by_its_first_check() -> None:

@@ -77,10 +77,15 @@ GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
     *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
-# Tables that an upgrade empties or drops on purpose, with the reason.
+# Tables and columns that an upgrade empties or drops on purpose, with the reason.
 DISCARDED = {
     "cellars_bottlefacts": "a cache, which cellars_rowfacts has replaced",
     "cellars_nightprice": "the prices that one night has frozen for itself, which cellars_frozenprice has replaced",
+    "pricing_biggestdrop": "a projection, which pricing_reduction has replaced",
+    "alerts_alertmatch.found_at": "when news that waits was found, which has moved to recheck_at",
+    "alerts_alertmatch.event_id": "the event of that news, which is checked again with the offers of now",
+    "alerts_alertmatch.merchant_id": "the merchant of that event",
+    "alerts_alertmatch.merchant_name": "a copy of a merchant's name, which nothing shows",
 }
 
 Values = dict[str, Any]
@@ -122,7 +127,7 @@ def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
     with connection.cursor() as cursor:
         after = digest_columns(cursor)
     changed = {column for column, before in upgraded.items() if after.get(column) != before}
-    assert {column for column in changed if column.partition(".")[0] not in DISCARDED} == set()
+    assert {column for column in changed - DISCARDED.keys() if column.partition(".")[0] not in DISCARDED} == set()
 
 
 def test_every_clock_shows_the_time_of_its_last_message(upgraded: Values) -> None:

@@ -25,8 +25,6 @@ TRIGGERS = {
 KEPT_COLUMNS = {
     # The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
     "pricing_wine": {"names", "words"},
-    # Remove after 0.6.0, with these columns and the index alerts_alertmatch_found: 0.5.0 reads them.
-    "alerts_alertmatch": {"merchant_name", "found_at", "merchant_id", "event_id"},
 }
 
 # information_schema.columns has only the columns that the role may use.

@@ -84,9 +84,8 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
             [_name(lot.details), lot.quantity, _format(lot.details, "paid")] for lot in in_cellar[:MAX_REPORTED_ROWS]
         ],
         "wishes": len(parsed.wishes),
-        # Remove after 0.6.0: the third value. 0.5.0 does not show it, but its page unpacks three.
         "wished_wines": [
-            [_name(wish), wish.paid and _format(wish, "paid"), False] for wish in parsed.wishes[:MAX_REPORTED_ROWS]
+            [_name(wish), wish.paid and _format(wish, "paid")] for wish in parsed.wishes[:MAX_REPORTED_ROWS]
         ],
         "rejected": len(parsed.rejected),
         "rejected_rows": _list_rows(parsed.rejected),
