@@ -354,7 +354,7 @@ class SeenSpecialPrice(BaseSeenPrice):
 class UnsearchedEvent(models.Model):
     """An offer's event that was matched with the alerts for wines, but not with searches.
 
-    The migration of 0.5.0 lists those that were queued between the two. The next batch of search-alerts takes them.
+    The migration of 0.5.0 lists those that were queued between the two. The backfill `unsearched-events` takes them.
     """
 
     event_id = models.TextField()

@@ -91,6 +91,8 @@ class Route:
     `has_priorities`: is for the routes of tasks, the only messages that have one.
     `drains_last`: `run_worker --until-empty` and `run_pending` take it only when the others have nothing left. It is
     for a handler that would otherwise postpone its work until they have caught up.
+    `retired_types`: those of `message_types` that are no longer queued for it. The handler still gets their stored
+    deliveries and their redriven dead letters, which would otherwise wait for a worker that knows their type.
     """
 
     name: str
@@ -108,10 +110,15 @@ class Route:
     after_failure: Callable[[Message, BaseException, bool], None] | None = None
     has_priorities: bool = False
     drains_last: bool = False
+    retired_types: Sequence[str] = ()
 
     def __post_init__(self) -> None:
         types = self.message_types
         object.__setattr__(self, "message_types", (types,) if isinstance(types, str) else tuple(types))
+
+    @property
+    def subscribed_types(self) -> list[str]:
+        return [type_ for type_ in self.message_types if type_ not in self.retired_types]
 
     @property
     def attempt_limit(self) -> int:

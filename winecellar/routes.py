@@ -111,15 +111,15 @@ ROUTES = [
         check=accepting_corrections(read_look),
     ),
     # Checks new searches, and wines that the index has only now. Their prices take the path above.
-    # It only acknowledges OFFER_CHANGES and WINE_CORRECTED. Stored queues have them, and unknown types wait for ever.
     Route(
         "search-alerts",
-        (*OFFER_CHANGES, WINE_INDEXED, WINE_REINDEXED, WINE_CORRECTED, CHECK_SEARCH),
+        (WINE_INDEXED, WINE_REINDEXED, CHECK_SEARCH, *OFFER_CHANGES, WINE_CORRECTED),
         searches_handler.match,
         ordered=False,
         partitions=1,
         batch=200,
         check=searches_handler.check,
+        retired_types=(*OFFER_CHANGES, WINE_CORRECTED),
     ),
     # Reports what a price list has brought, in one email for each person. A single price does not come here.
     Route(

@@ -21,19 +21,12 @@ from alerts.events import CHECK_SEARCH, check_search_command
 from alerts.matching.looks import decide_and_report
 from alerts.models import Alert, AlertMatch, Decision, SearchKey
 from alerts.report.gathering import report_checked
-from jobs.lib.database import fetch_tuples
-from jobs.messages import Message, new_event_id
+from jobs.messages import Message
 from jobs.outbox import publish
-from jobs.queue.message_log import find_messages
 from pricing.events import WINE_INDEXED, WINE_REINDEXED
 from pricing.search.announcements import announce_noted
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
-TAKE_UNSEARCHED = """
-DELETE FROM alerts_unsearchedevent WHERE id = ANY(ARRAY(
-    SELECT id FROM alerts_unsearchedevent ORDER BY id LIMIT 500 FOR UPDATE SKIP LOCKED
-)) RETURNING event_id
-"""
 
 
 def check(message: Message) -> None:
@@ -43,19 +36,16 @@ def check(message: Message) -> None:
 
 
 def match(messages: Sequence[Message]) -> None:
-    """Raises PermanentError for an invalid message."""
+    """Raises PermanentError for an invalid message. Ignores those of the route's retired types."""
     checks = [message for message in messages if message.type == CHECK_SEARCH]
     indexed = [message for message in messages if message.type in (WINE_INDEXED, WINE_REINDEXED)]
-    _match([*_take_unsearched(), *indexed], checks)
+    _match(indexed, checks)
     announce_noted(message.key for message in indexed if message.type == WINE_REINDEXED)
 
 
-def _take_unsearched() -> list[Message]:
-    """Gives each event a new ID, since its own has the decisions of the alerts for wines."""
-    if not fetch_tuples("SELECT FROM alerts_unsearchedevent LIMIT 1"):
-        return []
-    messages = find_messages({event_id for (event_id,) in fetch_tuples(TAKE_UNSEARCHED)})
-    return [message._replace(event_id=new_event_id()) for message in messages]
+def match_wines(messages: Sequence[Message]) -> None:
+    """Compares the searches with the wines of these events, whatever their type."""
+    _match(messages, checks=())
 
 
 def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:

@@ -35,7 +35,7 @@ def ensure_subscriptions() -> dict[str, int]:
     missing = [
         Subscription(
             name=route.name,
-            message_types=list(route.message_types),
+            message_types=route.subscribed_types,
             ordered=route.ordered,
             salt=route.salt,
             partitions=route.partitions,
@@ -60,7 +60,7 @@ def update_subscriptions() -> None:
     routes = load_routes()
     for subscription in Subscription.objects.filter(name__in=routes):
         route = routes[subscription.name]
-        declared = {"message_types": list(route.message_types), "ordered": route.ordered, "salt": route.salt}
+        declared = {"message_types": route.subscribed_types, "ordered": route.ordered, "salt": route.salt}
         if any(getattr(subscription, name) != value for name, value in declared.items()):
             Subscription.objects.filter(pk=subscription.pk).update(**declared)
 
@@ -73,7 +73,7 @@ def find_unmigrated_types() -> dict[str, list[str]]:
     stored = dict(Subscription.objects.values_list("name", "message_types"))
     unmigrated = {}
     for name, route in load_routes().items():
-        lacking = set(route.message_types) - set(stored.get(name, ()))
+        lacking = set(route.subscribed_types) - set(stored.get(name, ()))
         if types := sorted(type_ for type_ in lacking if not is_task(type_)):
             unmigrated[name] = types
     return unmigrated
@@ -88,7 +88,7 @@ def warn_of_missed_routes(types: tuple[str, ...], *, reached: int) -> None:
     """
     if all(map(is_task, types)) or settings.QUEUE_ROUTES not in sys.modules:
         return
-    routes = [name for name, route in load_routes().items() if set(types) & set(route.message_types)]
+    routes = [name for name, route in load_routes().items() if set(types) & set(route.subscribed_types)]
     if reached < len(routes):
         problem = f"Messages reached only {reached} of these routes. Run manage.py migrate."
         log.warning("route.not_migrated", routes=", ".join(routes), problem=problem)

@@ -105,7 +105,7 @@ def test_intake_dies_at_every_point(wines: tuple[int, ...]) -> None:
             headers={"Authorization": f"Bearer {key}", "Idempotency-Key": "the-same-each-time"},
         )
 
-    subscribed = sum(PRICE_CHANGED in route.message_types for route in load_routes().values())
+    subscribed = sum(PRICE_CHANGED in route.subscribed_types for route in load_routes().values())
     everything = count, count, count * subscribed
 
     def all_or_nothing() -> None:

@@ -77,4 +77,6 @@ def test_a_price_that_had_reached_only_the_alerts_for_wines_reaches_the_searches
     matched = Delivery.objects.filter(subscription__name="alert-matching")
     UnsearchedEvent.objects.create(event_id=matched.get().event_id)
     matched.delete()
+    assert collect_prices() == []
+    run_job("unsearched-events")
     assert collect_prices() == [(ALICE, ["$12"]), (PERSON, ["$12"])]

@@ -15,7 +15,7 @@ from jobs.scheduler.job import Job, Run
 from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions, terms
 from winecellar.upgrades.from_0_2 import personal_links, private_names
-from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches
+from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches, unsearched_events
 from winecellar.upgrades.from_0_5 import further_purchases, unchanged_pages
 from winecellar.upgrades.rematching.refused import match_refused
 from winecellar.upgrades.rematching.steps import match_again
@@ -46,6 +46,7 @@ CONVERSIONS = [
     conversion("cellar-facts", cellar_facts.describe_all),
     conversion("missing-rows", missing_rows.convert),
     conversion("stored-searches", searches.convert),
+    conversion("unsearched-events", unsearched_events.match_all),
     conversion("unchanged-pages", unchanged_pages.forget_etags),
     conversion("further-purchases", further_purchases.fill_all_gaps),
 ]

@@ -153,7 +153,7 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(folder, of_anoth
     )
     assert sent == accepted >= events > 50
     withdrawn = sum(map(int, re.findall(r"before sending: ([0-9]+)", output)))
-    price_subscriptions = ("price-history", "alert-matching", "search-alerts", "search-index", "analytics-rollup")
+    price_subscriptions = ("price-history", "alert-matching", "search-index", "analytics-rollup")
     assert [name for name in price_subscriptions if f"{name} {events:,}" not in output] == []
     report_commands = sum(map(int, re.findall(r"found-wines ([0-9]+)", output)))
     email_commands = acked - len(price_subscriptions) * events - report_commands

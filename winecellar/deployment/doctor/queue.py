@@ -39,7 +39,7 @@ def check_subscriptions() -> Iterator[Finding]:
     has_problem = False
     for name, route in routes.items():
         row = rows.get(name)
-        if row is None or sorted(row.message_types) != sorted(route.message_types):
+        if row is None or sorted(row.message_types) != sorted(route.subscribed_types):
             has_problem = True
             message = f"{name} differs between database and code, so it misses messages."
             yield fail("subscriptions", message, "Run manage.py migrate.")
