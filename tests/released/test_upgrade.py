@@ -8,12 +8,13 @@ from __future__ import annotations
 import json
 import os
 import re
+import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from io import StringIO
 from itertools import count
-from types import SimpleNamespace
+from types import ModuleType, SimpleNamespace
 from typing import Any
 
 import psycopg
@@ -29,10 +30,11 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.lib import database
-from jobs.models import Delivery, ScheduledJob, Subscription, TaskRecord
+from jobs.models import DeadLetter, Delivery, ScheduledJob, Subscription, TaskRecord
 from jobs.queue import Partition, batches
 from jobs.scheduler.job import load_schedule
 from jobs.tasks import cancel
+from jobs.tasks.api import task
 from jobs.testing import run_job, run_pending
 from pricing.corrections.services import undo
 from pricing.freshness.lapses import is_warned, senders_with_offers
@@ -56,7 +58,7 @@ from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
 from tests.alerts.test_apprise_services import answer_with
 from tests.helpers import database_clock, databases
-from tests.helpers.cast import described
+from tests.helpers.cast import described, with_app
 from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
@@ -72,6 +74,9 @@ PERSON = "demo@winecellar.example"
 ALICE = "alice@mailbox.example"
 BOB = "bob@mailbox.example"
 CHARLIE = "charlie@mailbox.example"
+INES = "ines@mailbox.example"
+JONAS = "jonas@mailbox.example"
+NOOR = "noor@mailbox.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
@@ -600,3 +605,97 @@ def test_its_people_find_their_alerts_bottles_and_likes(
 def test_its_offers_stay_lapsed_and_its_missing_row_stays_warned_of(upgraded: Values) -> None:
     assert Offer.objects.filter(merchant="mch_127_0_0_1_8161", withdrawn_at=F("lapsed_at")).count() == 2
     assert list(MissingRow.objects.values_list("merchant", "source_id")) == [("mch_1101", "HL-13")]
+
+
+@pytest.fixture
+def invited(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, str]]:
+    """Installs the task whose calls wait in the dump of 0.6.0. The value is the calls that have run."""
+    calls = []
+
+    def send_invitations(event_id: int, guest: str) -> str:
+        calls.append((event_id, guest))
+        return guest
+
+    module = ModuleType("orders.tasks")
+    send_invitations.__module__, send_invitations.__qualname__ = module.__name__, send_invitations.__name__
+    module.send_invitations = task(one_at_a_time="event_id")(send_invitations)
+    monkeypatch.setitem(sys.modules, module.__name__, module)
+    return calls
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+def test_its_calls_that_wait_for_their_key_take_turns(upgraded: Values, invited: list[tuple[int, str]]) -> None:
+    waiting = Delivery.objects.filter(subscription__name="tasks-default")
+    assert list(waiting.order_by("id").values_list("waits_for_key", flat=True)) == [None, True, True, None]
+    waiting.filter(waits_for_key=True).update(visible_at=timezone.now() + timedelta(days=1))  # unless they are woken
+    run_pending("tasks-default")
+    assert [guest for event_id, guest in invited if event_id == 7] == ["Ben", "Cai", "Dev"]
+    results = TaskRecord.objects.values_list("status", "return_value")
+    assert sorted(results) == [("SUCCESSFUL", guest) for guest in ("Ana", "Ben", "Cai", "Dev", "Eli")]
+    assert not waiting.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+@pytest.mark.usefixtures("invited", "without_pauses")
+def test_its_six_other_deliveries_give_two_emails_and_leave_the_queue(upgraded: Values) -> None:
+    waiting = Delivery.objects.exclude(subscription__name="tasks-default")
+    assert waiting.count() == 6
+    assert waiting.filter(subscription__name="search-alerts").count() == 1, "a price"
+    assert collect_emails() == [(ALICE, "$48"), (INES, "$34")]
+    assert not Delivery.objects.exists()
+    assert DeadLetter.objects.count() == 9
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+@pytest.mark.usefixtures("invited", "without_pauses")
+def test_only_the_owner_who_was_not_told_yet_hears_of_a_product_without_an_offer(upgraded: Values) -> None:
+    collect_emails()
+    for _ in range(2):
+        run_job("silent-alerts")
+        run_pending(delayed=True)
+    assert [(email.to, "morvello" in email.body.lower()) for email in mail.outbox] == [([NOOR], True)]
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+@pytest.mark.usefixtures("invited", "without_pauses")
+def test_its_second_sale_and_its_snoozed_sale_give_two_more_emails_when_they_are_due(
+    upgraded: Values, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    collect_emails()
+    run_job("alert-snoozes")
+    assert collect_emails() == []
+
+    set_clock(monkeypatch, datetime(2027, 1, 7, 12, tzinfo=UTC))
+    run_job("alert-snoozes")
+    assert collect_emails() == [(BOB, "$92"), (JONAS, "$26")]
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+@pytest.mark.usefixtures("invited", "without_pauses")
+def test_its_alerts_without_a_price_know_the_usual_prices_and_go_on(upgraded: Values) -> None:
+    collect_emails()
+    steps = [
+        ("just below the reported sale", "wn_7bdc05d2aa0c", 44, []),
+        ("just below the usual price, far below the highest", "wn_b965f5fe8259", 59, []),
+        ("a sale", "wn_b965f5fe8259", 50, [CHARLIE]),
+    ]
+    for step, wine_id, price, recipients in steps:
+        send_price("mch_1201", wine_id, price)
+        assert collect_emails() == [(recipient, f"${price}") for recipient in recipients], step
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+def test_its_operator_finds_the_dead_letters_without_a_traceback(upgraded: Values) -> None:
+    client = Client()
+    client.force_login(with_app(User.objects.create_superuser("new.operator@winecellar.example")))
+    dead_letter = DeadLetter.objects.get(subscription_name="price-history", key="wn_433cac0a97f9")
+    assert "Tuesday" in client.get(reverse("admin:jobs_deadletter_change", args=[dead_letter.pk])).text
+
+
+@pytest.mark.parametrize("upgraded", ["0b39d585"], indirect=True)
+def test_its_backfills_change_no_window_and_give_no_unread_product_a_wine(upgraded: Values) -> None:
+    for job in ("match-listings", "further-purchases"):
+        run_job(job)
+    windows = Bottle.objects.filter(pk__in=[21, 22, 25, 26]).order_by("pk").values_list("drink_from", "drink_until")
+    assert list(windows) == [(2033, 2048), (2033, 2048), (2022, 2030), (2024, 2034)]
+    assert Listing.objects.filter(merchant="mch_1202", wine=None).count() == 3

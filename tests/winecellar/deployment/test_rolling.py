@@ -192,6 +192,8 @@ def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple
     with psycopg.connect(url, autocommit=True) as database:
         merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
         public = "SELECT wine_id FROM pricing_winedocument ORDER BY wine_id"  # the index has no private wines
+        dead_letters = "SELECT id FROM jobs_deadletter ORDER BY id"
+        dead_letters_before = database.execute(dead_letters).fetchall()
         unsold = [wine for (wine,) in database.execute(public)]
 
         def keep_selling() -> None:
@@ -236,7 +238,7 @@ def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple
         assert merchant.complaints == []
         wait_for_history()
         assert in_history() == sorted(set(merchant.promised)) == sorted(merchant.promised)
-        assert database.execute("SELECT count(*) FROM jobs_deadletter").fetchone() == (0,)
+        assert database.execute(dead_letters).fetchall() == dead_letters_before
     assert after.end() == [0, 0]
     last_prices = sorted([wine, terms, price] for (wine, terms), price in merchant.last_prices.items())
     for release in releases:
@@ -262,9 +264,10 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
         assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
 
 
-# Deleting an account visits every table that the release's models know.
+# Deleting a wine or an account visits every table that the release's models know.
 USE_CELLARS = """
 from django.utils import timezone
+from pricing.models import Wine
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.models import Bottle
@@ -273,6 +276,7 @@ from winecellar.deployment.doctor import schema
 bottle = Bottle.objects.get(pk=24)
 bottle.consumptions.create(cellar=bottle.cellar, quantity=1, on=timezone.now().date())
 bottle.delete()
+Wine.objects.create(id="wn_unused", name="Unused").delete()
 for email in ("alice@mailbox.example", "demo@winecellar.example"):
     erase_account(user=User.objects.get(email=email))
 for check in (schema.check_columns, schema.check_indexes_and_constraints, schema.check_triggers):
@@ -280,46 +284,56 @@ for check in (schema.check_columns, schema.check_indexes_and_constraints, schema
 """
 
 
-def test_the_previous_release_deletes_bottles_and_accounts_and_finds_its_schema_whole(
+def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_schema_whole(
     releases: tuple[Release, Release], url: str
 ) -> None:
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column hidden_at of pricing_listing. "
-        "This code does not know the column is_lapse of pricing_availability.",
-        "all exist and are valid",
-        "all exist and are enabled",
+        "all tables and columns exist",
+        "all are valid, and those that the models name exist",
+        "those of the audit log and the dead letters exist and are enabled",
     ]
 
 
-# Sends one price for three wines of the release: one that meets a wish, another of that producer, and a vintage of
-# a wine with an alert for any vintage.
+# Sends one price for three wines of the release: one that a search covers, one with an alert for any vintage, and one
+# that nobody watches.
 SEND_AND_WORK = """
 from decimal import Decimal
 from django.core import mail
 from django.utils import timezone
-from alerts.cover.searches import save_keys
 from alerts.models import Alert
+from alerts.saved_search import SavedSearch
+from alerts.services import AlertRequest, create_alert
+from jobs.models import Delivery
 from jobs.testing import run_pending
-from pricing.models import Merchant
+from pricing.models import Merchant, Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from winecellar.accounts.models import User
 
-WINES = ("wn_403e7fa5de75", "wn_409367aae7b3", "wn_903b2ae1eb39")
+WINES = ("wn_16a4ce930d15", "wn_bd90f83bd6a3", "wn_de3d3a15864a")
+
+def watch():
+    now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(23), "currency": "USD"}
+    bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("aubrel")), now=now)
+    wine = Wine.objects.get(pk=WINES[1])
+    create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1202")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    save_keys(list(Alert.objects.filter(wine=None)))
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1101")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1202")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
         )
+
+def count_for_searches():
+    print("queued:", Delivery.objects.filter(subscription__name="search-alerts").count())
 
 def finish():
     from alerts.report import waiting
@@ -329,7 +343,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Vieilles Vignes" in email.body for email in mail.outbox)
+    assert not any("Kornfeld" in email.body for email in mail.outbox)
 """
 
 
@@ -338,16 +352,16 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
 ) -> None:
     def run(release: Release, steps: str) -> list[str]:
         output = release.manage("shell", "--no-imports", "-c", SEND_AND_WORK + steps)
-        return [line for line in output.splitlines() if line.startswith("emails:")]
+        return [line for line in output.splitlines() if line.startswith(("emails:", "queued:"))]
 
     before, after = releases
     after.manage("migrate", "-v", "0")
-    run(after, "finish(); send(30); run_pending('search-alerts')")
-    run(before, "run_pending('alert-matching')")
-    assert run(after, "finish(); send(29); finish()") == ["emails: 30 30", "emails:"]
-    run(before, "send(20); run_pending('search-alerts')")
-    run(after, "run_pending('alert-matching')")
-    assert run(before, "finish(); sell_out(); finish()") == ["emails: 20 20", "emails:"]
+    assert run(before, "watch(); finish(); send(22); count_for_searches()") == ["emails: 34 48", "queued: 0"]
+    assert run(after, "finish(); send(21); finish()") == ["emails: 22 22", "emails:"]
+    before.manage("migrate", "-v", "0")  # as when an old host restarts, which queues prices for search-alerts again
+    assert run(before, "send(15); count_for_searches()") == ["queued: 3"]
+    assert run(after, "run_pending('alert-matching', 'search-alerts'); count_for_searches()") == ["queued: 0"]
+    assert run(before, "finish(); sell_out(); finish()") == ["emails: 15 15", "emails:"]
     # Each release knows of a sell-out that the other has seen, so the return is no news.
-    assert run(after, "send(20); finish(); sell_out(); finish()") == ["emails:", "emails:"]
-    assert run(before, "send(20); finish(); send(15); finish()") == ["emails:", "emails: 15 15"]
+    assert run(after, "send(15); finish(); sell_out(); finish()") == ["emails:", "emails:"]
+    assert run(before, "send(15); finish(); send(12); finish()") == ["emails:", "emails: 12 12"]
