@@ -15,7 +15,6 @@ from pricing import labels
 from pricing.history.price_drops import StoredDrops
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
-from pricing.offers.selectors import load_offers
 from pricing.selectors import ListedWine, price_for_reader
 from pricing.vintages import members_of
 
@@ -69,10 +68,3 @@ def _name_vintages(members: Sequence[Wine]) -> str:
     if len(years) == 1 and not all(member.vintage for member in members):
         named.append(labels.WITHOUT_YEAR)
     return ", ".join(named) if len(named) > 1 else ""
-
-
-def list_members(family_id: UUID | None) -> list[ListedWine]:
-    """Returns a family's wines with the reader's best prices, those with one first: 2 queries, or fewer without any."""
-    members = list(members_of([family_id])[:MAX_ON_PAGE])
-    offers = load_offers([member.pk for member in members])
-    return sorted((price_for_reader(member, offers) for member in members), key=lambda row: row.best is None)

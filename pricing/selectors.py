@@ -113,17 +113,11 @@ def merchant_names(wine_id: str) -> dict[str, str]:
     return {offer.merchant_id: offer.merchant_name for offer in load_offers([wine_id]).of(wine_id)}
 
 
-def wine_prices(
-    wine_id: str, *, now: datetime, period: timedelta = CHART_PERIOD, shopper: Shopper | None = None
-) -> WinePrices:
-    """Returns the offers and the observed prices of a period, for a shopper or for the reader: 2 queries."""
-    since = now - period
-    offers = load_offers([wine_id], earlier=since)
-    return read_prices(wine_id, offers, shopper or current_reader(), since=since, now=now)
-
-
 def read_prices(wine_id: str, offers: WineOffers, shopper: Shopper, *, since: datetime, now: datetime) -> WinePrices:
-    """Does the same with offers that were loaded with their prices at `since`: 1 query."""
+    """Returns the offers and the observed prices of a period, for a shopper: 1 query.
+
+    Load `offers` with their prices at `since`.
+    """
     return WinePrices(
         shopper=shopper,
         offers=offers.in_stock(shopper, wine_id),

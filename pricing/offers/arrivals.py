@@ -10,9 +10,8 @@ from datetime import datetime, timedelta
 
 from jobs.messages import dumps
 from jobs.outbox import Write
-from pricing.models import AnyOffer, Arrival, Merchant
+from pricing.models import AnyOffer, Merchant
 from pricing.price_rules import WineTerms
-from pricing.shopper import OfferKey
 
 # A merchant without price lists sends its stock in several requests. Those with this many new offers, in its first
 # hour, belong to its first import.
@@ -39,9 +38,3 @@ def arrivals_write(merchant: Merchant, offers: Collection[WineTerms], *, now: da
     """Returns the statement that records these offers of the merchant as arrivals."""
     rows = [{"wine_id": wine_id, "terms": terms} for wine_id, terms in sorted(offers)]
     return Write(INSERT_ARRIVALS, {"merchant": merchant.pk, "arrived_at": now, "arrivals": dumps(rows)})
-
-
-def load_arrivals(wine_ids: Collection[str], *, since: datetime) -> dict[tuple[str, OfferKey], datetime]:
-    """Returns when offers of these wines arrived, by wine and offer: 1 query."""
-    rows = Arrival.objects.filter(wine__in=wine_ids, arrived_at__gte=since)
-    return {(row.wine_id, OfferKey(row.merchant_id, row.terms)): row.arrived_at for row in rows}

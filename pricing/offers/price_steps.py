@@ -3,7 +3,7 @@
 Each offer's last price counts until the merchant changes it or withdraws it. The lowest of them is the best.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
@@ -86,11 +86,3 @@ def best_price_steps(
         elif steps and steps[-1].until is None:
             steps[-1] = replace(steps[-1], until=at)
     return steps
-
-
-def price_at(steps: Sequence[PriceStep], when: datetime) -> Decimal | None:
-    """Returns the best price at that time, or None if there was no offer."""
-    begun = [step for step in steps if step.at <= when]
-    if not begun or (begun[-1].until is not None and begun[-1].until <= when):
-        return None
-    return begun[-1].price

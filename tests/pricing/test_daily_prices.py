@@ -7,7 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing.history.daily_prices import DailyPrices, Day
-from pricing.offers.price_steps import ObservedPrice, best_price_steps, price_at
+from pricing.offers.price_steps import ObservedPrice, best_price_steps
+from tests.helpers.pricing.steps import price_at
 
 FIRST = datetime(2026, 3, 1, tzinfo=UTC)
 

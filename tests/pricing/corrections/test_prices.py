@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from jobs.testing import run_pending
 from pricing.corrections.errors import CorrectionError
+from pricing.currencies.display_currency import current_reader
 from pricing.history import reduction_store, removing
 from pricing.models import (
     Availability,
@@ -27,7 +28,7 @@ from pricing.models import (
     WinePicture,
 )
 from pricing.offers.selectors import load_offers
-from pricing.selectors import wine_prices
+from pricing.selectors import CHART_PERIOD, read_prices
 from tests.helpers import cast
 from tests.helpers.corrections.shops import (
     A,
@@ -44,6 +45,12 @@ from tests.helpers.corrections.shops import (
     work,
 )
 from tests.helpers.pricing.observed import load_rates
+
+
+def chart_steps(wine_id):
+    now = timezone.now()
+    since = now - CHART_PERIOD
+    return read_prices(wine_id, load_offers([wine_id], earlier=since), current_reader(), since=since, now=now).steps()
 
 
 @pytest.mark.slow
@@ -166,7 +173,7 @@ def test_the_chart_ends_with_the_cheaper_price_of_a_shop_that_sold_both_wines():
     merge()
     sell("x", A, 160, days_ago=1)
     work()
-    steps = wine_prices(B, now=timezone.now()).steps()
+    steps = chart_steps(B)
     assert [step.price for step in steps if step.at < timezone.now() - timedelta(days=2)][-1] == 150
 
 
@@ -395,7 +402,7 @@ def test_any_mix_of_prices_and_corrections_leaves_each_wine_the_prices_of_its_li
     work()
     for wine_id in wines:
         best = min(_cheapest_listed(wine_id).values(), default=None)
-        steps = wine_prices(wine_id, now=timezone.now()).steps()
+        steps = chart_steps(wine_id)
         assert summary(wine_id)[1] == best
         for name in _cheapest_listed(wine_id):
             changes = Availability.objects.filter(wine=wine_id, merchant_id=f"mch_{name}").order_by("observed_at")

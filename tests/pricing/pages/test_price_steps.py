@@ -9,7 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing.history.target_prices import compare_target, suggest_targets
-from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps, price_at
+from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps
+from tests.helpers.pricing.steps import price_at
 
 SINCE = datetime(2026, 1, 1, tzinfo=UTC)
 UNTIL = SINCE + timedelta(days=90)
@@ -131,11 +132,6 @@ def test_a_gap_ends_a_stay_and_leaves_no_price_now() -> None:
     assert suggest_targets(found) == []
     assert price_at(found, SINCE + timedelta(days=4)) is None
     assert price_at(found, SINCE + timedelta(days=3)) is None
-
-
-def test_the_price_before_the_first_step_is_unknown() -> None:
-    assert price_at(line(5), SINCE - timedelta(seconds=1)) is None
-    assert price_at(line(5, 6), SINCE + timedelta(days=1)) == 6
 
 
 @pytest.mark.parametrize(

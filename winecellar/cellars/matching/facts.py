@@ -81,11 +81,6 @@ def find_undescribed(cellar_ids: Collection[int]) -> Undescribed:
     return Undescribed(sorted(pk for pk in ids if pk > 0), sorted(-pk for pk in ids if pk < 0))
 
 
-def describe_if_missing(bottle_id: int) -> None:
-    if not RowFacts.objects.filter(bottle=bottle_id, version=VERSION).exists():
-        describe_bottles([bottle_id])
-
-
 def describe_bottles(bottle_ids: Collection[int]) -> None:
     """Works out the facts of these bottles and their entries again. Call it when their wine's description changes."""
     for ids in in_chunks(bottle_ids):

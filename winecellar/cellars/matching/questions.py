@@ -24,11 +24,6 @@ def select_asked(cellar: Cellar) -> QuerySet[Bottle]:
     return with_guess.filter(guess__retired_at=None, guess__visibility=Wine.Visibility.PUBLIC)
 
 
-def is_asked(cellar: Cellar, bottle: Bottle) -> bool:
-    """Returns whether we ask about a row: 1 query if it has a guess."""
-    return bottle.guess_id is not None and select_asked(cellar).filter(pk=bottle.pk).exists()
-
-
 def count_questions(cellar: Cellar) -> int:
     """Counts the questions about bottles that are in the cellar or on order: 1 query."""
     return _group_questions(cellar).count()

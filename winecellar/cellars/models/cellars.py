@@ -20,7 +20,7 @@ from pricing.names.listed import MatchedBy
 from winecellar.cellars.bottle_fields import MAX_LENGTHS, MAX_NOTE_LENGTH
 from winecellar.cellars.bottle_names import describe_place, name_with_vintage, vintage_label
 from winecellar.cellars.models.household import Author
-from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, format_rating, format_verdict
+from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, format_verdict
 
 
 class Cellar(models.Model):
@@ -371,10 +371,6 @@ class Consumption(models.Model):
     def full_name(self) -> str:
         wine = self.subject
         return name_with_vintage(with_producer(wine.name, wine.producer), wine.vintage, non_vintage=wine.non_vintage)
-
-    @property
-    def rating_label(self) -> str:
-        return format_rating(self.rating, in_stars=self.in_stars)
 
     @property
     def verdict(self) -> str:

@@ -15,8 +15,8 @@ from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from winecellar.cellars.bottle_names import vintage_label
-from winecellar.cellars.bottles.authors import describe_wine_of, name_author
-from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.bottles.authors import name_author
+from winecellar.cellars.models import Cellar, Consumption
 from winecellar.cellars.note_fields import format_rating, format_verdict
 
 NOTES = """
@@ -131,14 +131,6 @@ class NotesByRow:
 def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
     """Raises Consumption.DoesNotExist, also for other users' entries. 1 query."""
     return cellar.entries.select_related("bottle", "author").get(pk=entry_id)
-
-
-def list_entries_of(cellar: Cellar, bottle: Bottle) -> list[Consumption]:
-    """Returns the entries of a row, and the notes that members wrote beside them: 1 query."""
-    entries = bottle.consumptions.all()
-    if cellar.author_id:
-        entries |= cellar.entries.filter(bottle=None, on__in=entries.values("on"), **describe_wine_of(bottle))
-    return list(entries.select_related("author"))
 
 
 def load_notes(cellar: Cellar, bottle_ids: Collection[int], note_ids: Collection[int]) -> NotesByRow:

@@ -136,7 +136,7 @@ def test_a_member_who_goes_has_a_copy_of_their_own_notes(alice, how):
             post(bob, "/cellar/household/leave")
         else:
             post(alice, f"/cellar/household/members/{Author.objects.get(name='Bobby').pk}/remove")
-    copies = [(entry.full_name, entry.rating_label, entry.note) for entry in cellar("bob").entries.all()]
+    copies = [(entry.full_name, entry.verdict, entry.note) for entry in cellar("bob").entries.all()]
     assert copies == [("Pommard", "4 stars", ""), ("Jean Foillard Morgon Côte du Py", "", "Thin")]
     assert "Bobby Thin" in get(alice, page_of(left_behind))
     assert "The note was deleted." in post(alice, f"/cellar/diary/{left_behind.pk}/delete")

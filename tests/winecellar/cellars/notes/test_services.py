@@ -36,7 +36,7 @@ def test_stars_are_shown_as_they_were_given(stars: str, label: str) -> None:
 def test_a_note_needs_no_bottle_and_no_date(db: None) -> None:
     add(MORGON)
     note = cellar().entries.get()
-    assert (note.full_name, note.on, note.rating_label) == ("Foillard Morgon 2020", None, "4.3 stars")
+    assert (note.full_name, note.on, note.verdict) == ("Foillard Morgon 2020", None, "4.3 stars")
     assert not cellar().bottles.exists()
 
 
