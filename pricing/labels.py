@@ -10,6 +10,7 @@ VINTAGE_NOT_STATED = "Vintage not stated"
 
 # --- Import reports ---------------------------------------------------------------------------------------------
 
+ROWS_READ = "row{s} read"
 # Beside the number of rows in a table. The descriptions of the API use them too.
 ROW_COUNTS = {
     "changed": "with a new price, now online",
@@ -32,13 +33,13 @@ ROW_COUNT_DESCRIPTIONS = {
 }
 # By the keys of `import_catalogue --dry-run --json`.
 DRY_RUN_COUNTS = {
-    "read": "rows read",
-    "new": "new listings",
-    "described_anew": "listings with a new description",
-    "asked_anew": "listings with a new price",
-    "same": "unchanged listings",
-    "unread": "unreadable rows",
-    "absent": "listings missing from this file",
+    "read": ROWS_READ,
+    "new": "new listing{s}",
+    "described_anew": "listing{s} with a new description",
+    "asked_anew": "listing{s} with a new price",
+    "same": "unchanged listing{s}",
+    "unread": "unreadable row{s}",
+    "absent": "listing{s} missing from this file",
 }
 DRY_RUN = "This was a dry run. Nothing was imported."
 IMPORT_RESUMED = "Resumed an interrupted import of this file."

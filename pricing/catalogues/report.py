@@ -10,6 +10,7 @@ from datetime import date
 from typing import Any
 
 from django.conf import settings
+from django.template.defaultfilters import pluralize
 
 from pricing import labels
 from pricing.catalogues import sheet_summaries
@@ -122,7 +123,7 @@ def as_lines(file: CatalogueFile) -> list[str]:
     lines = [f"File {file.pk} of {file.merchant_id}: {file.get_status_display().lower()}."]
     if file.error:
         lines.append(file.error)
-    lines.append(f"{file.seen:>9,} rows read")
+    lines.append(f"{file.seen:>9,} {labels.ROWS_READ.format(s=pluralize(file.seen))}")
     counts = {name: getattr(file, name) for name in COUNTS}
     counts["rejected"] += file.unread
     lines += [f"{count:>9,} {labels.ROW_COUNTS[name]}" for name, count in counts.items() if count]

@@ -10,6 +10,7 @@ from typing import Any, BinaryIO
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
+from django.template.defaultfilters import pluralize
 from django.urls import reverse
 from django.utils import timezone
 from tqdm import tqdm
@@ -135,7 +136,9 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         file.delete()
     counts = {"read": leased.seen, **changes, "unread": leased.unread, "absent": absent}
     lines = [labels.DRY_RUN]
-    lines += [f"{count:>9,} {labels.DRY_RUN_COUNTS[name]}" for name, count in counts.items() if count or name == "read"]
+    for name, count in counts.items():
+        if count or name == "read":
+            lines.append(f"{count:>9,} {labels.DRY_RUN_COUNTS[name].format(s=pluralize(count))}")
     notes = report.notes(leased)
     return (
         {"dry_run": True, **counts, "notes": notes, "sheets": sheet_summaries.as_json(leased.sheets)},

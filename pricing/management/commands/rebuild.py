@@ -3,6 +3,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
+from jobs.lib.plurals import count_of
 from pricing.history import daily_store, rebuilding
 from pricing.search import index as search_index
 
@@ -27,7 +28,7 @@ class Command(BaseCommand):
         if dry_run:
             raise CommandError(f"--dry-run only works for {HISTORY}. Nothing was changed.")
         rows = OTHERS[projection](wine, progress=self._progress)
-        self.stdout.write(self.style.SUCCESS(f"Rebuilt {rows:,} rows."))
+        self.stdout.write(self.style.SUCCESS(f"Rebuilt {count_of(rows, 'row')}."))
 
     def _history(self, wine: list[str] | None, *, dry_run: bool) -> None:
         with rebuilding.compare_with_log(wines=wine) as found:
@@ -44,4 +45,4 @@ class Command(BaseCommand):
                 self.stdout.write(self.style.SUCCESS("The history was rebuilt."))
 
     def _progress(self, done: int, wines: int) -> None:
-        self.stderr.write(f"{done:,} of {wines:,} wines")
+        self.stderr.write(f"{done:,} of {count_of(wines, 'wine')}")
