@@ -31,7 +31,7 @@ from django.utils import timezone
 from alerts.models import Alert
 from jobs.lib import database
 from jobs.models import DeadLetter, Delivery, ScheduledJob, Subscription, TaskRecord
-from jobs.queue import Partition, batches
+from jobs.queue import Partition, batches, markers
 from jobs.scheduler.job import load_schedule
 from jobs.tasks import cancel
 from jobs.tasks.api import task
@@ -428,6 +428,9 @@ def set_clock(monkeypatch: pytest.MonkeyPatch, start: datetime) -> None:
 
 @pytest.fixture
 def without_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Sets the clock to the last delivery, and clears the markers of earlier tests: a rollback looks like a crash."""
+    for subscription_id, part in Delivery.objects.values_list("subscription", "part"):
+        markers.clear(Partition(subscription_id, part))
     set_clock(monkeypatch, Delivery.objects.latest("published_at").published_at)
 
 
@@ -631,7 +634,7 @@ def test_its_calls_that_wait_for_their_key_take_turns(upgraded: Values, invited:
     run_pending("tasks-default")
     assert [guest for event_id, guest in invited if event_id == 7] == ["Ben", "Cai", "Dev"]
     results = TaskRecord.objects.values_list("status", "return_value")
-    assert sorted(results) == [("SUCCESSFUL", guest) for guest in ("Ana", "Ben", "Cai", "Dev", "Eli")]
+    assert sorted(results) == [("SUCCESSFUL", json.dumps(guest)) for guest in ("Ana", "Ben", "Cai", "Dev", "Eli")]
     assert not waiting.exists()
 
 
