@@ -9,10 +9,10 @@ RESET_OFFER_IDS = "SELECT setval('pricing_offer_id_seq', max(id)) FROM pricing_a
 
 
 class Command(loaddata.Command):
-    """Also resets the sequence that the partitions of offers share. Django would look only at plain offers."""
+    """Also resets the sequences that Django overlooks: those behind proxy models, and the one that all offers share."""
 
     def reset_sequences(self, connection: BaseDatabaseWrapper, models: Any) -> None:
-        super().reset_sequences(connection, models)
+        super().reset_sequences(connection, {model._meta.concrete_model for model in models})
         if {AnyOffer, Offer, SpecialOffer}.intersection(models):
             with connection.cursor() as cursor:
                 cursor.execute(RESET_OFFER_IDS)
