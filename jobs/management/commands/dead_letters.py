@@ -135,7 +135,7 @@ class Command(QueueCommand):
             raise ValueError(f"{error} {_what_helps(action, selection)}") from None
         changed, left_out = len(result.ids), result.left_out
         while result.rest and not action.redrives:
-            self.stderr.write(f"{changed:,} dead letters done. Continuing.")
+            self.stderr.write(f"{count_of(changed, 'dead letter')} done. Continuing.")
             result = action.run(selection=result.rest, **parameters)
             changed, left_out = changed + len(result.ids), left_out + result.left_out
         facts = {"action": action.name, "letters": changed, "left_out": left_out}

@@ -5,6 +5,7 @@ from django.core.exceptions import ValidationError
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
+from jobs.lib.plurals import count_of
 from pricing.currencies.price_field import read_typed_price
 from pricing.models import Merchant, Wine
 from winecellar.purchases import labels
@@ -45,8 +46,7 @@ class Command(BaseCommand):
             raise CommandError("There is no wine with this ID.") from error
         except ValidationError as error:
             raise CommandError("; ".join(error.messages)) from error
-        self.stdout.write(
-            f"{item}: {item.on_hand} bottles at {item.currency} {item.price}, {item.reserved} of them reserved"
-        )
+        bottles = count_of(item.on_hand, "bottle")
+        self.stdout.write(f"{item}: {bottles} at {item.currency} {item.price}, {item.reserved} of them reserved")
         if not is_selling(item.merchant_id):
             self.stderr.write(labels.NOT_FOR_SALE)
