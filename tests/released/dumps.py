@@ -7,7 +7,7 @@ import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from functools import cache
 
 import psycopg
@@ -45,7 +45,12 @@ def at_its_time(url: str) -> Iterator[dict[str, str]]:
             session.execute(f'ALTER DATABASE "{session.info.dbname}" SET {setting} FROM CURRENT')
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(timezone, "now", lambda: datetime.now(UTC) + ahead)
-        yield {"PYTHONPATH": str(HERE / "moved_clock"), "CLOCK_AHEAD_SECONDS": str(ahead.total_seconds())}
+        yield move_clock_by(ahead)
+
+
+def move_clock_by(ahead: timedelta) -> dict[str, str]:
+    """Returns the variables that move Django's clock in another process."""
+    return {"PYTHONPATH": str(HERE / "moved_clock"), "CLOCK_AHEAD_SECONDS": str(ahead.total_seconds())}
 
 
 @contextmanager

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -86,8 +87,10 @@ def one_restore_at_a_time() -> Iterator[None]:
 
 
 @pytest.fixture
-def site(tmp_path: Path) -> Iterator[Site]:
-    made = Site(databases.create(NAME), tmp_path / "backups")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    """Has the same variables in each test, so that its commands are forked from the same loaded Python."""
+    made = Site(databases.create(NAME), tmp_path_factory.getbasetemp() / "backups")
+    shutil.rmtree(made.backups, ignore_errors=True)
     made.run("create_feed_key", "mch_1", "--new-merchant", MERCHANT)
     yield made
     databases.drop(NAME)
@@ -197,13 +200,15 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
         dumps.restore(release, url)
         with psycopg.connect(url) as session:
             merchants = session.execute(f"{MERCHANTS} ORDER BY id").fetchall()
+            [(ahead,)] = session.execute("SELECT max(published_at) - now() FROM jobs_message")
             version = session.info.server_version // 10_000
         # Dumped again, since the server of the tests may be older than the one that wrote the release's dump.
         path = tmp_path / "old.dump"
         subprocess.run([find_pg_dump(version), "-Fc", "--no-owner", "--no-acl", f"-f{path}", url], check=True)
     finally:
         databases.drop(f"{NAME}_old")
-    output = site.run("restore", str(path), "--no-input", role="owner", SECRET_KEY_FALLBACKS=dumps.SECRET_KEY)
+    as_then = {"SECRET_KEY_FALLBACKS": dumps.SECRET_KEY, **dumps.move_clock_by(ahead)}
+    output = site.run("restore", str(path), "--no-input", role="owner", **as_then)
     assert "Left out" not in output
     assert site.ask(f"{MERCHANTS} ORDER BY id") == merchants != []
     site.run("migrate", "--check", role="worker")
