@@ -76,6 +76,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
     assert message["X-Winecellar-Event-ID"] == event.event_id
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("zone", "written"),
     [("Europe/Berlin", "14 Mar 2026, 10:13"), ("America/Los_Angeles", "Mar 14, 2026, 2:13 AM")],
@@ -163,6 +164,7 @@ def test_a_refused_address_is_suppressed(monkeypatch: pytest.MonkeyPatch) -> Non
     assert [message.to for message in mail.outbox] == [["bob@winecellar.example"]]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     "error",
     [

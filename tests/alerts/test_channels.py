@@ -115,7 +115,7 @@ def test_the_deliveries_and_the_notification_are_committed_together(
     assert not LoggedMessage.objects.filter(type="send_alert_email").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(receiver: Receiver) -> None:
     def create_notifications(count: int) -> list[Notification]:
         Notification.objects.all().delete()
@@ -178,7 +178,7 @@ def test_a_failed_delivery_is_retried_with_the_same_id_and_without_a_dead_letter
     assert not DeadLetter.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_channel_is_switched_off_after_too_many_failed_notifications(receiver: Receiver, settings: Any) -> None:
     settings.CHANNEL_RETRY_DELAYS = (timedelta(seconds=10),)
     settings.CHANNEL_GIVE_UPS = 2
@@ -211,6 +211,7 @@ def test_a_channel_is_switched_off_after_too_many_failed_notifications(receiver:
     assert ChannelDelivery.objects.latest("pk").state == "taken"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["webhook", "service"])
 def test_a_rate_limit_never_switches_a_channel_off(
@@ -247,7 +248,7 @@ def test_the_response_410_switches_the_channel_off(receiver: Receiver) -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_notifications_wait_while_a_failed_channel_pauses(receiver: Receiver) -> None:
     receiver.then(answers(500), answers(200))
     webhook(receiver)
@@ -289,7 +290,7 @@ def test_notifications_that_are_no_longer_wanted_are_not_delivered(receiver: Rec
     assert not ChannelDelivery.objects.exclude(state="unwanted").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_repeated_command_delivers_with_the_same_id_and_settles_once(receiver: Receiver) -> None:
     """The window that remains, as for mail: posted, and not yet written."""
     channel, _ = webhook(receiver)
@@ -370,7 +371,7 @@ def test_both_secrets_sign_until_the_old_one_expires(receiver: Receiver) -> None
     assert [fits(old, during), fits(new, during), fits(old, after), fits(new, after)] == [True, True, False, True]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_test_is_not_retried_and_only_one_is_queued(receiver: Receiver) -> None:
     receiver.then(answers(500))
     channel, _ = webhook(receiver)

@@ -70,6 +70,7 @@ def test_a_drop_is_a_low_although_the_currency_has_risen():
     assert "Previous price: €39.00 (now 1.3% less)" in email.body
 
 
+@pytest.mark.expensive
 def test_a_site_with_one_currency_needs_no_rates():
     sell("DE", "39.00", days_ago=1)
     alert = ask("35")
@@ -167,6 +168,7 @@ def test_an_email_about_a_further_drop_names_no_earlier_price():
     assert plain(email.subject).endswith("down 7% since your last alert")
 
 
+@pytest.mark.expensive
 def test_an_email_for_two_alerts_compares_with_one_earlier_price_too():
     sell("DE", "45.00", days_ago=3)
     ask("41"), ask(kind=LOW)
@@ -317,6 +319,7 @@ def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
     assert {row.percent for row in Reduction.objects.all()} == {None}
 
 
+@pytest.mark.cases(1)
 @pytest.mark.sampled
 @pytest.mark.parametrize("seed", range(number(2, 12)))
 def test_every_email_is_about_a_drop_and_has_only_amounts_that_a_shop_asked_or_marked_conversions(seed):

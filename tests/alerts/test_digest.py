@@ -199,7 +199,7 @@ def test_names_with_markup_and_newlines_stay_text() -> None:
     assert "&lt;b&gt;Cru&lt;/b&gt;" in html
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_chunk_makes_the_same_queries_for_few_and_many_people(settings: Any) -> None:
     settings.DIGEST_CHUNK = 1_000
     fell()

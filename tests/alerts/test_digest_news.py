@@ -148,6 +148,7 @@ def test_no_email_is_sent_if_only_other_producers_are_left():
     assert not Digest.objects.exists()
 
 
+@pytest.mark.expensive
 def test_a_chunk_makes_the_same_queries_for_few_and_many_collectors():
     def count_queries(people):
         Digest.objects.all().delete()
@@ -161,6 +162,7 @@ def test_a_chunk_makes_the_same_queries_for_few_and_many_collectors():
     assert count_queries(1) == count_queries(9)
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("module", "limit"), [(generate, "ROWS_AT_ONCE"), (my_producers, "MAX_OWNED")])
 def test_a_chunk_is_limited_by_its_bottles_and_its_wines_in_the_news(monkeypatch, module, limit):
     monkeypatch.setattr(module, limit, 2)

@@ -284,7 +284,7 @@ def test_finding_earlier_decisions_uses_the_right_index() -> None:
     assert "Seq Scan" not in again
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_batch_of_any_size_makes_the_same_number_of_queries() -> None:
     def cost(events: int) -> int:
         for number in range(events):

@@ -58,7 +58,7 @@ def test_an_email_outlasts_a_holiday_and_a_network_that_wakes_late(provider, is_
     assert len(mail.outbox) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 @pytest.mark.usefixtures("email")
 def test_an_email_is_given_up_after_a_day_of_trying_on_several_days():
@@ -73,7 +73,7 @@ def test_an_email_is_given_up_after_a_day_of_trying_on_several_days():
     assert DeadLetter.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 @pytest.mark.usefixtures("email")
 def test_the_patience_begins_with_the_first_attempt():
@@ -82,6 +82,7 @@ def test_the_patience_begins_with_the_first_attempt():
     assert waiting().get().receive_count == 0
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @with_database
 @pytest.mark.usefixtures("email")

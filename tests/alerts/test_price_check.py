@@ -173,6 +173,7 @@ def test_a_further_fall_that_ended_leaves_the_last_email_as_the_last(provider: P
     assert subjects()[1:] == ["$146.00 at Merchant X, below your $160.00"], "5% less than what was emailed"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("newest_first", [False, True])
 def test_several_falls_during_an_outage_make_one_email(outage: Any, newest_first: bool) -> None:
     price_alert = alert("160.00")
@@ -190,6 +191,7 @@ def test_several_falls_during_an_outage_make_one_email(outage: Any, newest_first
     assert str(price_alert.last_notified_price) == "130.00"
 
 
+@pytest.mark.expensive
 def test_several_falls_that_all_ended_return_the_alert_to_the_time_before_them(outage: Any) -> None:
     price_alert = alert("160.00")
     change_price("154.00", 1)
@@ -314,6 +316,7 @@ def test_an_email_that_was_dead_lettered_has_the_price_of_the_day_it_is_redriven
     assert subjects() == ["$148.00 at Merchant X, below your $160.00"]
 
 
+@pytest.mark.expensive
 def test_a_dead_lettered_email_is_no_longer_shown_as_sending(provider: Provider, settings: Any) -> None:
     price_alert = alert("160.00")
     price("154.00", minutes=1)
@@ -329,6 +332,7 @@ def test_a_dead_lettered_email_is_no_longer_shown_as_sending(provider: Provider,
         assert "Email not sent yet" in client.get(page).content.decode()
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("way", ["pause", "delete"])
 def test_an_alert_that_was_turned_off_before_the_email_begins_anew(outage: Any, way: str) -> None:
     price_alert, now = alert("160.00"), timezone.now()
@@ -385,6 +389,7 @@ def test_a_price_that_changes_while_it_is_checked_is_seen(outage: Any, monkeypat
     assert subjects() == ["$151.00 at Merchant X, below your $160.00"]
 
 
+@pytest.mark.expensive
 def test_a_batch_of_any_size_makes_the_same_number_of_queries() -> None:
     def cost(number: int) -> int:
         for each in range(number):

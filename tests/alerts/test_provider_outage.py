@@ -83,7 +83,7 @@ def test_an_outage_of_half_an_hour_loses_no_email_and_causes_few_attempts(provid
     assert not BreakerRow.objects.get().opened_at
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_other_subscriptions_continue_during_an_outage(provider: Provider) -> None:
     mails_to_send(10)
     provider.error = TimeoutError()

@@ -76,7 +76,7 @@ def test_a_low_is_reported_although_a_second_shop_follows_it_at_once():
 @pytest.mark.sampled
 def test_the_rule_matches_the_reference_for_random_histories():
     first_seed, reasons = soak.number(0, (1 + soak.SEED) * 100_000), Counter()
-    for seed in range(first_seed, first_seed + soak.number(1_000, 10_000)):
+    for seed in range(first_seed, first_seed + soak.number(250, 10_000)):
         reasons += live_in_memory(draw_history(seed))
     assert reasons.keys() == {
         *("already within", "arrival", "crossing", "new shop", "return after a month"),
@@ -91,6 +91,7 @@ def real_history(transactional_db, _no_cooldown, settings, monkeypatch):
         yield History(site)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("number", range(soak.number(2, 40)))

@@ -93,6 +93,7 @@ def readers_are_notified() -> None:
     drain()
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("command", "reply"),
     [
@@ -119,6 +120,7 @@ def test_refused_visitors_hold_back_nothing_and_need_no_operator(server: MailSer
     assert (Delivery.objects.count(), AccountMail.objects.count(), DeadLetter.objects.count()) == (0, 0, 0)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("command", "reply"),
     [

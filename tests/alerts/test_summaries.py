@@ -156,7 +156,7 @@ def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: py
     assert Notification.objects.get().state == "sent"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("zone", "offset"), [("Pacific/Auckland", 13), ("Asia/Tokyo", 9), ("UTC", 0), ("Pacific/Honolulu", -10)]
 )
@@ -212,7 +212,7 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
         assert outdated not in text
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_people_who_get_alerts_weekly_get_all_of_them(settings: Any) -> None:
     settings.DIGEST_LINES = 2
     subscriber("weekly")
@@ -227,7 +227,7 @@ def test_people_who_get_alerts_weekly_get_all_of_them(settings: Any) -> None:
     assert set(Notification.objects.values_list("state", flat=True)) == {"sent"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_sending_makes_the_same_queries_for_few_and_many_digests() -> None:
     fell()
 

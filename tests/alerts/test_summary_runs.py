@@ -38,6 +38,7 @@ def fire(number: str, owner: str = "alice") -> None:
     collect(number=number)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(("zone", "offset"), [("UTC", 0), ("America/Los_Angeles", -7), ("Pacific/Auckland", 13)])
 def test_the_summary_goes_out_at_the_first_run_after_8_am_and_once(zone: str, offset: int) -> None:
     subscriber(zone=zone)
@@ -92,6 +93,7 @@ def add_people(*counts: int, notifications: int = 0) -> None:
             )  # fmt: skip
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("people_at_once", "expected"), [(1_000, [2, 3, 4, 6]), (1, [1, 2, 3, 4, 5, 6])])
 @pytest.mark.usefixtures("chunks")
 def test_a_weekly_chunk_is_limited_by_its_alerts_and_its_people(settings, people_at_once, expected) -> None:

@@ -56,6 +56,7 @@ def sends(text: str | None, *, secret: str | None = None, **changes: Any) -> Any
     return Client().post("/telegram", json.dumps(update), content_type="application/json", headers=headers)
 
 
+@pytest.mark.expensive
 def test_pressing_start_connects_the_chat(as_alice: Client) -> None:
     answer = sends(f"/start {key_on_page(as_alice)}").json()
     assert answer == {"method": "sendMessage", "chat_id": 678, "text": "Connected. You’ll get your price alerts here."}

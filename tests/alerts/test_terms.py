@@ -46,7 +46,7 @@ def test_a_wine_is_not_called_out_of_stock_if_its_offers_do_not_count():
     assert elsewhere.decisions.get().reason == "Out of stock right now."
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
     sell("DE", "161.10", days_ago=1)
     alert = ask(kind=Alert.Kind.PERCENT, percent=Decimal(10))
@@ -189,7 +189,7 @@ def test_a_shop_that_does_not_deliver_is_listed_apart_and_fires_no_alert():
     assert "£115.00 at Shop GB" in page(zone="Europe/London")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_alerts_follow_their_owner_to_another_country():
     shop("GB", delivers_to=["GB"])
     User.objects.filter(pk=person().pk).update(time_zone="Europe/Berlin")

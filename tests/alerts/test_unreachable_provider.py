@@ -127,6 +127,7 @@ def unknown(host: Any, *given: Any, **more: Any) -> Any:
     return real_names(host, *given, **more)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("what", ["expired", "self-signed", "of another host", "name not known"])
 def test_an_untrusted_or_unknown_provider_is_retried_until_each_email_is_sent_once(
     what: str, server: Resend | Smtp, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -64,6 +64,7 @@ class Person:
         wait_until(there, what=f"“{text}” on {self.page.url}")
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("script", [True, False], ids=["with script", "without script"])
 def test_from_signing_up_to_the_end_of_an_alert(visit: Visit, site: Site, script: bool) -> None:

@@ -41,6 +41,7 @@ def walk(page: Page) -> list[dict[str, Any]]:
     raise AssertionError(f"no end after {MOST}: {seen[-3:]}")
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize(("path", "scheme"), list(product(PATHS, ["light", "dark"])))
 def test_what_has_the_focus_can_be_seen(visit: Visit, collectors_cookies: Any, path: str, scheme: str) -> None:

@@ -106,6 +106,7 @@ MAILS: dict[str, Callable[[], str]] = {
 }
 
 
+@pytest.mark.cases(3)
 @pytest.mark.parametrize("name", MAILS)
 def test_every_email_fits_a_phone(browser: Browser, name: str) -> None:
     page = browser.new_page(viewport={"width": 320, "height": 900})

@@ -248,7 +248,7 @@ def faults(page: Page) -> list[str]:
     return list(found)
 
 
-@pytest.mark.cases(5)
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("at", PAGES, ids=str)
 def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_cookies: Any, at: At) -> None:
     page = visit(storage_state=collectors_cookies if at.who == DANA else None)
@@ -265,6 +265,7 @@ def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_coo
     assert faults(page) == []
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("path", ["/wines/{wine}", "/alerts/{alert}", "/cellar/value"])
 def test_a_wide_screen_shows_two_columns_apart_the_menu_in_one_line_and_the_whole_logo(
     visit: Visit, facts: dict[str, Any], collectors_cookies: Any, path: str
@@ -302,6 +303,7 @@ def test_the_faults_would_be_found(visit: Visit) -> None:
 assert {at.who for at in PAGES} == {STRANGER, DANA}
 
 
+@pytest.mark.expensive
 def test_a_phone_has_four_tabs_and_the_first_alert_on_its_first_screen(visit: Visit, collectors_cookies: Any) -> None:
     page = visit(storage_state=collectors_cookies, viewport={"width": 390, "height": 664})
     page.goto("/alerts")

@@ -32,6 +32,7 @@ def wait_through(browser):
     page.close()
 
 
+@pytest.mark.expensive
 def test_a_page_is_loaded_again_when_its_progress_is_gone(wait_through):
     done = (200, "<h1>Done</h1>")
     page = wait_through((200, '<p id="progress">1</p>'), (200, '<p id="progress">2</p>'), (503, ""), done, done)

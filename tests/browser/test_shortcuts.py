@@ -8,6 +8,7 @@ from tests.browser.test_pages import AXE, AXE_SCRIPT, SIDEWAYS
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 
+@pytest.mark.expensive
 def test_a_suggestion_is_chosen_with_the_keyboard(visit):
     page = visit(viewport={"width": 320, "height": 640})
     page.goto("/wines")
@@ -29,6 +30,7 @@ def test_a_suggestion_is_chosen_with_the_keyboard(visit):
     expect(page.get_by_label("Your price", exact=True)).to_have_accessible_description(description)
 
 
+@pytest.mark.expensive
 def test_enter_without_a_chosen_suggestion_searches(visit):
     page = visit()
     page.goto("/")
@@ -47,6 +49,7 @@ def test_long_amounts_fit_on_a_small_phone(visit, path):
     assert page.evaluate(SIDEWAYS) is None
 
 
+@pytest.mark.expensive
 def test_the_bookmarklet_opens_the_form_with_the_page_that_it_was_clicked_on(visit, site, collectors_cookies):
     page = visit(storage_state=collectors_cookies)
     page.goto("/alerts/add")

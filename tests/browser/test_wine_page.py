@@ -23,6 +23,7 @@ def phone(visit, site, crowded):
     return page
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("kind", "price", "bottles"),
     [
@@ -46,6 +47,7 @@ def test_the_first_screen_has_the_price_my_rating_my_bottles_and_the_actions(pho
     assert phone.evaluate(SIDEWAYS) is None
 
 
+@pytest.mark.expensive
 def test_the_first_screen_says_what_my_bottle_is_worth_and_when_to_drink_it(phone, crowded):
     phone.goto(crowded["pages"]["unlisted year"])
     summary = phone.get_by_role("region", name="Summary")

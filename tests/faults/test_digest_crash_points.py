@@ -17,7 +17,7 @@ pytestmark = [
 PEOPLE = 5
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_week_dies_at_every_point(settings: pytest.FixtureRequest) -> None:
     settings.DIGEST_CHUNK = 2  # type: ignore[attr-defined]
     fell()

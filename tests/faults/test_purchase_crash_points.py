@@ -151,6 +151,7 @@ def test_a_purchase_dies_at_every_point(provider: PaymentServer) -> None:
     sweep_purchase(provider, act=work, ends={PurchaseState.COMPLETED})
 
 
+@pytest.mark.expensive
 def test_a_purchase_that_is_refunded_dies_at_every_point(provider: PaymentServer) -> None:
     """The response is lost, the reservation expires and the bottles are gone: the purchase is looked up, refunded and
     reported.
@@ -167,6 +168,7 @@ def test_a_purchase_that_is_refunded_dies_at_every_point(provider: PaymentServer
     sweep_purchase(provider, act=lambda: drain(["purchase-payment"]), ends={PurchaseState.REFUNDED}, bottles=0)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("is_reported", [True, False])
 def test_a_paid_purchase_that_is_canceled_dies_at_every_point(provider: PaymentServer, is_reported: bool) -> None:
     """The refund, the returned bottles and the email to the merchant follow from the cancellation, or nothing does.
@@ -196,6 +198,7 @@ def test_a_paid_purchase_that_is_canceled_dies_at_every_point(provider: PaymentS
     sweep_purchase(provider, act=cancel_and_work, again=cancel, ends={end}, email=("canceled", end))
 
 
+@pytest.mark.expensive
 def test_a_lost_dispute_dies_at_every_point(provider: PaymentServer) -> None:
     """The loss is booked, the bottles return and the merchant's share is taken back, each of them once."""
     item = stock(3)
@@ -354,7 +357,7 @@ def test_buying_dies_at_every_point(provider: PaymentServer) -> None:
     )
 
 
-@pytest.mark.cases(1)
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("seed", range(6))
 def test_whatever_the_provider_does_both_ledgers_agree_in_the_end(provider: PaymentServer, seed: int) -> None:
     """Combines declines, lost responses before and after the effect, stored 500s, failing refunds, expiring

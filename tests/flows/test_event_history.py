@@ -120,7 +120,7 @@ def test_an_alerts_log_links_to_the_history_for_staff() -> None:
     assert f"{FIND}?q={event.event_id}" in client.get(f"/alerts/{one.pk}").content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_number_of_queries_does_not_depend_on_the_matching_alerts(settings: Any) -> None:
     settings.EVENT_HISTORY_PAGE = 10
     client = staff("view_journey", "view_deadletter")

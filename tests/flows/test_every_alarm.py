@@ -417,6 +417,7 @@ def test_every_alarm_has_a_scenario():
     assert SCENARIOS.keys() == all_alarms().keys() - TURNED_OFF
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("alarm", soak.choose(list(SCENARIOS), 12))
@@ -433,7 +434,7 @@ def test_an_alarm_opens_by_itself_and_is_reported(site, request, alarm):
         assert series in exported(site)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_shop_whose_wines_mostly_get_no_offer_is_reported(site):
     shop = cast.merchant()
     shop.adds_wines = True
@@ -473,7 +474,7 @@ def test_a_hot_partition_of_two_is_named_everywhere_also_when_it_is_late(site, r
     assert f'jobs_incident_open_seconds{{alarm="partition-hot",subject="{name}"' in exported(site)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_without_a_worker_the_hot_partition_is_named_as_a_symptom(site):
     site.running.remove("worker")
     site.publish_prices(858, wines=1)
@@ -483,7 +484,7 @@ def test_without_a_worker_the_hot_partition_is_named_as_a_symptom(site):
     assert "hot partition" in status()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("pace", [0, 240])
 def test_a_burst_over_many_wines_is_never_hot_not_even_at_its_end(site, pace):
     site.pace = pace
@@ -494,7 +495,7 @@ def test_a_burst_over_many_wines_is_never_hot_not_even_at_its_end(site, pace):
     assert not Incident.objects.filter(alarm="partition-hot").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_backlog_that_falls_too_slowly_is_not_said_to_grow(site):
     site.step()
     site.pace = 10
@@ -505,7 +506,7 @@ def test_a_backlog_that_falls_too_slowly_is_not_said_to_grow(site):
     assert all("Processing them takes" in summary and "The queue shrinks by" in summary for summary in summaries)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_problem_that_one_check_has_seen_gets_no_duration(site, request):
     site.step()
     a_handler_gets_no_connection(site, request)

@@ -26,6 +26,7 @@ def start_as_serve_does(site):
     site.run_for(5 * MINUTE, 5 * MINUTE)
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("delay", [40 * MINUTE, DAY], ids=str)
 def test_a_late_first_start_opens_no_alarm_and_catches_up(site, delay):
     site.move_clock(delay)
@@ -34,6 +35,7 @@ def test_a_late_first_start_opens_no_alarm_and_catches_up(site, delay):
     assert JobRun.objects.filter(job="value-cellars", outcome="ran").exists() == (delay >= DAY)
 
 
+@pytest.mark.expensive
 def test_a_scheduler_that_is_never_started_is_noticed(site):
     site.move_clock(DAY)
     site.running.remove("scheduler")
@@ -50,6 +52,7 @@ def test_a_restart_does_not_excuse_a_job_that_never_completes(site):
     assert site.emails[-1].subject == "The job value-cellars is overdue"
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("done", "alarms"), [(5_000, []), (None, ["job-slow"])])
 def test_a_long_run_is_no_alarm_if_it_has_much_more_to_do_than_usual(site, done, alarms):
     site.run_for(35 * MINUTE, 5 * MINUTE)
@@ -70,6 +73,7 @@ def drain_a_burst(site):
     site.pace = 1_000
 
 
+@pytest.mark.expensive
 def test_a_burst_that_drains_in_time_opens_no_alarm(site):
     site.step()
     drain_a_burst(site)
@@ -87,6 +91,7 @@ def work_for_a_day(site, shop):
     site.run_for(940 * MINUTE, 470 * MINUTE)
 
 
+@pytest.mark.expensive
 def test_a_healthy_week_opens_no_alarm_and_a_merchant_that_then_stops_does(site):
     site.move_clock(40 * MINUTE)
     start_as_serve_does(site)

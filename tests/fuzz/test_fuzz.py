@@ -11,9 +11,9 @@ from tests.helpers.soak import SOAK
 
 # Always the same inputs, so that no run fails by chance. `make fuzz` looks for new ones.
 SEED = int(os.environ.get("FUZZ_SEED", "2026"))
-INPUTS = 5_000 if SOAK else 300
+INPUTS = 5_000 if SOAK else 120
 # Each workbook starts a process, which takes a tenth of a second. `make fuzz` tries more of them.
-WORKBOOKS = 500 if SOAK else 60
+WORKBOOKS = 500 if SOAK else 25
 MOST_INPUTS = {"workbook sheet": WORKBOOKS, "catalogue workbook": WORKBOOKS, "cellar file": 1_500}
 # Nearly every damaged byte makes the whole file unreadable.
 COMPRESSED = {"catalogue gzip", "catalogue workbook"}

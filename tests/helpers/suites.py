@@ -9,6 +9,7 @@ import os
 import random
 import time
 from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -16,12 +17,12 @@ import pytest
 from tests.helpers import soak
 
 SUITES = {
-    "test": "not slow and not soak",
-    "ci": "not soak or promise",
-    "soak": "soak or sampled or hypothesis",
+    "test": "not (slow or expensive or soak)",
+    "ci": "(promise or not soak) and not expensive",
+    "soak": "soak or expensive or sampled or hypothesis",
     "all": "",
 }
-# For a folder or a file that is named: somebody who works on it wants its slow tests too.
+# For a folder or a file that is named: somebody who works on it wants its slow and expensive tests too.
 OF_AN_AREA = "not soak"
 # Seconds since the epoch at which no further test of the soak starts.
 DEADLINE = float(os.environ.get("SOAK_DEADLINE") or "inf")
@@ -42,9 +43,10 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     return True if leaves_out_long_tests and collection_path.name == "test_schemathesis.py" else None
 
 
-@pytest.hookimpl(tryfirst=True)  # before `-m` selects
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
     _mark_further_cases(items)
+    yield  # `-m` selects, and pytest-django sorts by the use of the database
     places = _shuffle_files(items) if soak.SUITE == "soak" else _put_slow_files_first(items)
     items.sort(key=lambda item: places[item.path])
 
@@ -55,14 +57,20 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 def _mark_further_cases(items: list[pytest.Item]) -> None:
-    """Marks the cases beyond `cases(count)` as slow, or as long tests if each of them starts processes."""
+    """Moves the cases beyond `cases(count)` out of the first suite that has their test."""
     cases_of_test: dict[tuple[str, int], list[pytest.Item]] = defaultdict(list)
     for item in items:
         if marker := item.get_closest_marker("cases"):
             cases_of_test[item.nodeid.partition("[")[0], *marker.args].append(item)
     for (_test, count), cases in cases_of_test.items():
         for case in {*cases} - {*soak.sample(cases, count)}:
-            case.add_marker("soak" if case.get_closest_marker("processes") else "slow")
+            case.add_marker(_marker_of_further_case(case))
+
+
+def _marker_of_further_case(case: pytest.Item) -> str:
+    if case.get_closest_marker("processes"):
+        return "soak"
+    return "expensive" if case.get_closest_marker("slow") else "slow"
 
 
 def _put_slow_files_first(items: list[pytest.Item]) -> dict[Path, int]:

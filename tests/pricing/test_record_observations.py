@@ -168,7 +168,7 @@ def test_the_wines_are_locked_before_any_message_id_is_drawn(merchant, wine):
     assert lock < draw
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_thousand_observations_make_as_many_queries_as_four(merchant):
     def queries(wine_ids):
         """Counts them for new offers, and then for unchanged, held, late and changed prices together."""

@@ -183,7 +183,7 @@ def test_search_texts_never_become_operators() -> None:
     assert keywords.query(keywords.read_search("x:* | !(montr'")) == "'x' & 'montr':*"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("order", [BY_MATCH, BY_NAME, BY_PRICE])
 @pytest.mark.parametrize("text", ["mont", "mont r"])
 def test_pages_are_the_same_when_there_are_too_many_results_to_count(

@@ -25,6 +25,7 @@ def limited_url() -> Iterator[str]:
         session.execute(f"DROP ROLE {role}")
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["pytest", "pytest -n 2", "tests.tools.run"])
 def test_a_role_that_is_no_superuser_is_told_before_the_first_test(limited_url, command):

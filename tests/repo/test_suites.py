@@ -21,9 +21,17 @@ def test_quick(): pass
 @mark.slow
 def test_slow(): pass
 
+@mark.expensive
+def test_expensive(): pass
+
 @mark.cases(1)
 @mark.parametrize("number", [1, 2])
 def test_cases(number): pass
+
+@mark.cases(1)
+@mark.slow
+@mark.parametrize("number", [1, 2])
+def test_forms(number): pass
 
 @mark.cases(1)
 @mark.processes
@@ -74,9 +82,9 @@ def with_outcome(outcome: str, output: str) -> list[str]:
     ("suite", "expected"),
     [
         ("test", "quick cases servers sampled"),
-        ("ci", "quick slow cases cases servers sampled promise"),
-        ("soak", "servers sampled promise long longest"),
-        ("all", "quick slow cases cases servers servers sampled promise long longest"),
+        ("ci", "quick slow cases cases forms servers sampled promise"),
+        ("soak", "expensive forms servers sampled promise long longest"),
+        ("all", "quick slow expensive cases cases forms forms servers servers sampled promise long longest"),
     ],
 )
 def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: str) -> None:
@@ -87,10 +95,10 @@ def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: str) -> 
     ("arguments", "expected"),
     [
         ([], "quick cases servers sampled"),
-        (["area"], "quick slow cases cases servers sampled"),
+        (["area"], "quick slow expensive cases cases forms forms servers sampled"),
         (["area/test_it.py::test_longest"], "longest"),
         (["area/test_it.py::test_servers"], "servers servers"),
-        (["-m", "slow"], "slow cases"),
+        (["-m", "slow"], "slow cases forms forms"),
         (["-m", "soak"], "servers promise long longest"),
     ],
 )

@@ -56,7 +56,7 @@ def test_the_figure_in_the_promise_is_the_settings(as_alice: Client, settings: A
     assert "alerts arrive within 7 minutes of a price change." in words(as_alice)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_each_page_says_once_how_often_prices_are_checked(as_alice: Client) -> None:
     checks = {
         "pushed": "We check prices continuously",
@@ -169,7 +169,7 @@ def test_others_alerts_are_not_listed(as_alice: Client) -> None:
     assert "$123.00" not in words(as_alice)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_it_ended(
     as_alice: Client, django_assert_num_queries: CountQueries
 ) -> None:
@@ -192,6 +192,7 @@ def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_
     assert "First page" in later
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("after", ["abc", "0", "-1", "99999999999999999999", "१२", "%00"])
 def test_a_place_that_is_none_is_the_beginning(as_alice: Client, after: str) -> None:
@@ -200,7 +201,7 @@ def test_a_place_that_is_none_is_the_beginning(as_alice: Client, after: str) -> 
     assert "Your price $30.00" in words(as_alice, f"/alerts?show=nonsense&sort=%00&after={after}")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("stopped_clock")
 def test_the_list_narrows_and_sorts_by_its_address(as_alice: Client) -> None:
     soon = timezone.now() + timedelta(hours=1)
@@ -237,6 +238,7 @@ def test_wines_are_sorted_by_the_rules_of_language(as_alice: Client) -> None:
     assert re.findall(r"Your price \$(\d+)", words(as_alice, "/alerts?sort=wine")) == ["103", "102", "101"]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("sort", SORTS)
 def test_each_alert_is_on_one_page_in_every_order(as_alice: Client, sort: str) -> None:
@@ -277,6 +279,7 @@ def bulk(client: Client, act: str, *alerts: Alert) -> Page:
     return Page(response.content.decode())
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("act", "expected", "done", "undone"),
@@ -468,7 +471,7 @@ def test_the_form_shows_the_alert_and_what_is_changed_is_checked_anew(as_alice: 
 
 
 @pytest.mark.slow
-@pytest.mark.cases(8)
+@pytest.mark.cases(6)
 @pytest.mark.parametrize(
     ("typed", "field"),
     [
@@ -521,7 +524,7 @@ def test_a_snooze_shows_its_end_and_can_be_ended(as_alice: Client, period: str, 
     assert (one.snoozed_until, one.state) == (None, "pending")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_snoozing_until_the_price_rises_is_for_alerts_that_have_emailed(as_alice: Client) -> None:
     met, waiting = alert("160", state="fired"), alert("150")
     response = as_alice.post(f"/alerts/{met.pk}/snooze", {"for": "rise"}, follow=True)
@@ -536,7 +539,7 @@ def test_an_alert_can_be_edited_snoozed_paused_or_deleted(as_alice: Client) -> N
     assert "Manage alert Edit alert Snooze for a week Pause alert Delete alert History" in seen
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client) -> None:
     one = alert("150", state="pending")
     whole = as_alice.get(f"/alerts/{one.pk}").content.decode()
@@ -552,7 +555,7 @@ def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client
     assert "progress.js" not in as_alice.get(f"/alerts/{one.pk}").content.decode()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_pausing_and_resuming(as_alice: Client) -> None:
     one = alert("150")
     response = as_alice.post(f"/alerts/{one.pk}/pause", follow=True)

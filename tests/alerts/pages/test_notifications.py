@@ -79,7 +79,7 @@ def test_it_holds_nothing_of_others_and_a_stranger_signs_in_first(as_alice: Clie
     assert stranger.get("/notifications")["Location"].startswith("/sign-in?")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_every_page_shows_how_much_is_unread_for_one_query_more(alice: User, as_alice: Client) -> None:
     def counting() -> list[str]:
         with CaptureQueriesContext(connection) as queries:
@@ -120,7 +120,7 @@ def test_marking_is_by_post_alone(as_alice: Client) -> None:
     assert as_alice.get("/notifications/read").status_code == 405
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_its_pages_hold_everything_once_in_order_and_cost_the_same_queries(alice: User, as_alice: Client) -> None:
     create_notifications(70)
     for minutes in (-1, 7, 500):

@@ -201,7 +201,7 @@ def test_a_drop_is_not_lost_while_the_index_has_the_wines_old_name():
     assert len(reported()) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_merge_reports_a_wine_that_it_brings_within_the_price_and_repeats_none():
     named, cheap = offer(bottle("Voerzio Brunate"), 60), offer(bottle("Brunate"), 45, at="FR")
     first, second = offer(bottle("Voerzio Cerequio"), 40), offer(bottle("Voerzio Cerequi"), 70, at="FR")
@@ -213,6 +213,7 @@ def test_a_merge_reports_a_wine_that_it_brings_within_the_price_and_repeats_none
     assert reported() == ["Voerzio Brunate 2019 ≈ £38.25 (€45.00) at Shop FR, below your £50.00"]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("target", [None, 50])
 @pytest.mark.parametrize("action", [services.apply_pause, partial(services.apply_snooze, period=timedelta(days=1))])
@@ -239,7 +240,7 @@ def test_it_waits_until_its_owner_has_confirmed_their_address():
     assert len(reported()) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_broad_search_is_checked_in_parts_and_reported_together(monkeypatch):
     monkeypatch.setattr(searches, "WINES_PER_CHECK", 2)
     for vintage in range(2010, 2015):
@@ -262,7 +263,7 @@ def test_a_price_that_has_ended_before_the_email_is_reported_when_it_is_back():
     assert reported() == ["Barolo Cannubi 2019 £30.00 at Shop GB, below your £50.00"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_keys_of_another_version_of_search_are_written_again():
     offer(bottle("Barolo Brunate"), 40)
     watch("barolo", 50)

@@ -47,7 +47,7 @@ def exact_results(search):
     return set() if found.corrected or found.is_partial or found.missing_vintage else set(found.wine_ids)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_a_search_covers_what_the_search_page_finds_and_each_of_these_wines_leads_to_it():
     wine_ids = [bottle(name, vintage, **fields).pk for name, vintage, fields in WINES]

@@ -17,7 +17,7 @@ def subjects():
     return [" ".join(email.subject.split()) for email in emails()]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_vintage_is_reported_whenever_it_reaches_the_price_of_a_met_alert():
     sell("a", {"Château Dravelome 1999": 350})
     alert = ask(400, "Château Dravelome 1999", any_vintage=True)
@@ -34,7 +34,7 @@ def test_a_vintage_is_reported_whenever_it_reaches_the_price_of_a_met_alert():
     assert "$380.00 at Shop a (2019) Not below $375.00" in shown
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_each_of_several_vintages_that_arrive_together_is_named_once():
     sell("a", {"Château Dravelome 1999": 500})
     ask(400, "Château Dravelome 1999", any_vintage=True)
@@ -46,7 +46,7 @@ def test_each_of_several_vintages_that_arrive_together_is_named_once():
     assert [sum(f"Dravelome {year}" in body for body in bodies) for year in (2018, 2019, 2020)] == [1, 1, 1]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_form_is_for_any_vintage_unless_the_search_named_a_year():
     sell("a", {"Château Dravelome 1999": 350, "Château Dravelome 2019": 375})
     emails()
@@ -57,7 +57,7 @@ def test_the_form_is_for_any_vintage_unless_the_search_named_a_year():
     assert client.get(path).context["form"]["any_vintage"].value() is False
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_similar_wine_of_another_vintage_is_shown_and_counts_only_if_it_is_ticked():
     sell("a", {f"{FULL} 2022": 30})
     sell("b", {f"{SHORT} 2021": 28})
@@ -72,7 +72,7 @@ def test_a_similar_wine_of_another_vintage_is_shown_and_counts_only_if_it_is_tic
     assert (email.to, email.subject[:32]) == ([person().email], f"{SHORT} 2021 is $24.00")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_any_vintage_includes_those_of_a_ticked_wine_also_after_its_merge():
     sell("a", {f"{FULL} 2022": 30})
     sell("b", {f"{SHORT} 2021": 28})
@@ -84,7 +84,7 @@ def test_any_vintage_includes_those_of_a_ticked_wine_also_after_its_merge():
     assert subjects() == ["Brezaltino Blanco 2023 is $22.00 at Shop c, below your $25.00"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_ticking_a_wine_later_checks_the_alert_and_the_form_remembers_it():
     sell("a", {f"{FULL} 2022": 30})
     sell("b", {f"{SHORT} 2021": 24})

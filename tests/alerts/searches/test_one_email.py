@@ -72,6 +72,7 @@ def test_the_email_waits_for_the_wines_that_the_index_does_not_have_yet():
     assert len(reported()) == 2
 
 
+@pytest.mark.expensive
 def test_the_email_has_the_best_few_of_each_alert_and_a_link_to_the_rest():
     watch("barolo", 50)
     watch("sassicaia")
@@ -91,6 +92,7 @@ def test_the_email_has_the_best_few_of_each_alert_and_a_link_to_the_rest():
     assert emails() == []
 
 
+@pytest.mark.expensive
 def test_prices_that_come_one_by_one_share_the_next_email(monkeypatch):
     monkeypatch.setattr(waiting, "PAUSE", timedelta(hours=1))
     watch("barolo", 50)
@@ -103,6 +105,7 @@ def test_prices_that_come_one_by_one_share_the_next_email(monkeypatch):
     assert len(reported()) == 2
 
 
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 def test_a_webhook_gets_each_wine_and_a_phone_one_push(tmp_path, monkeypatch):
     pushes = []
@@ -123,6 +126,7 @@ def test_a_webhook_gets_each_wine_and_a_phone_one_push(tmp_path, monkeypatch):
     assert "Your alerts also found 2 more wines" in text
 
 
+@pytest.mark.expensive
 def test_a_daily_summary_has_the_wines_with_the_prices_of_its_time():
     EmailPreference.objects.create(user=person(), frequency="daily")
     barolos(12)
@@ -176,7 +180,7 @@ def test_a_list_is_one_email_that_names_each_offer_once_whichever_alerts_found_i
     assert Notification.objects.filter(state="sent").count() == 18
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_new_vintage_is_one_email_for_its_alert_and_a_search_that_finds_it_later():
     ask(250, of=offer(bottle("Sassicaia"), 280), currency="GBP", any_vintage=True)
     watch("sassicaia")

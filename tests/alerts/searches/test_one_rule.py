@@ -65,6 +65,7 @@ def everybody_hears():
     return price
 
 
+@pytest.mark.expensive
 def test_a_second_sale_is_reported_and_one_that_comes_too_soon_is_reported_later(wine, alerts, let_pass):
     for days, amount, expected in [(0, 30, "£30.00"), (4, 40, None), (4, 30, "£30.00"), (1, 40, None), (1, 33, None)]:
         let_pass(days)
@@ -76,6 +77,7 @@ def test_a_second_sale_is_reported_and_one_that_comes_too_soon_is_reported_later
     assert everybody_hears() is None
 
 
+@pytest.mark.expensive
 def test_a_dearer_shop_is_on_sale_only_once_its_price_is_the_usual_one(wine, alerts, let_pass):
     offer(wine, 58, at="FR")
     end_offer(wine)
@@ -89,6 +91,7 @@ def test_a_dearer_shop_is_on_sale_only_once_its_price_is_the_usual_one(wine, ale
     assert everybody_hears() == "≈ £44.20 (€52.00)"
 
 
+@pytest.mark.expensive
 def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, alerts, let_pass):
     offer(wine, 58, at="FR")
     end_offer(wine, is_lapse=True)
@@ -100,6 +103,7 @@ def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, al
     assert everybody_hears() == "£38.00"
 
 
+@pytest.mark.expensive
 def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts, let_pass):
     for amount, expected in [(30, "£30.00"), (40, None), (30, None)]:
         offer(wine, amount)
@@ -129,6 +133,7 @@ def test_a_merge_is_no_drop_and_swallows_none(wine, alerts, let_pass):
     assert everybody_hears() is None
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("first", ["search-alerts", "alert-matching"])
 def test_a_drop_before_the_first_check_of_a_search_is_reported(wine, first):
     emails()
@@ -138,6 +143,7 @@ def test_a_drop_before_the_first_check_of_a_search_is_reported(wine, first):
     assert reported() == ["Tempier Bandol 2016 £30.00 at Shop GB, down 25%"]
 
 
+@pytest.mark.expensive
 def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts, let_pass):
     end_offer(wine, is_lapse=True)
     assert everybody_hears() is None
@@ -148,6 +154,7 @@ def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts
     assert everybody_hears() == "£40.00"
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("lapsed", "sold_out", "expected"), [(30, 0, "£40.00"), (15, 15, "£40.00"), (15, 14, None)])
 def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sold_out, expected, let_pass):
     for is_lapse, days in ((True, lapsed), (False, sold_out)):
@@ -158,6 +165,7 @@ def test_the_days_of_a_lapse_and_those_after_it_add_up(wine, alerts, lapsed, sol
     assert everybody_hears() == expected
 
 
+@pytest.mark.expensive
 def test_a_return_is_reported_after_a_month(wine, alerts, let_pass):
     for days, expected in [(29, None), (30, "£40.00")]:
         end_offer(wine)
@@ -167,6 +175,7 @@ def test_a_return_is_reported_after_a_month(wine, alerts, let_pass):
         assert everybody_hears() == expected
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("action", [services.apply_pause, partial(services.apply_snooze, period=timedelta(days=7))])
 def test_a_break_repeats_nothing_and_loses_no_email_that_was_waiting(wine, alerts, action):
     for amount, expected in [(41, None), (30, "£30.00")]:
@@ -178,6 +187,7 @@ def test_a_break_repeats_nothing_and_loses_no_email_that_was_waiting(wine, alert
             assert everybody_hears() == heard
 
 
+@pytest.mark.expensive
 def test_a_check_that_is_ahead_of_matching_is_not_repeated_by_it(wine, let_pass):
     emails()
     offer(wine, 60)
@@ -200,6 +210,7 @@ def test_a_low_needs_an_earlier_price_and_dearer_vintages_and_shops_are_none():
     assert reported() == ["Dom Perignon 2008 $179.00 at Shop US, the lowest price we’ve seen"]
 
 
+@pytest.mark.expensive
 def test_adding_the_vintages_to_a_met_alert_reports_only_the_others(wine):
     alert = ask(50, of=wine, currency="GBP")
     assert len(reported()) == 1

@@ -25,6 +25,7 @@ def stock():
         offer(bottle(name, vintage), 40)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("text", "names"),
     [
@@ -47,6 +48,7 @@ def test_an_alert_reports_the_wines_that_the_page_finds(client, text, names):
     assert "Searching for" in client.get(page.context["alert_url"]).text
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("typed", "saved"),
     [

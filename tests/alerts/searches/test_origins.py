@@ -53,6 +53,7 @@ def list_before_upgrade(monkeypatch):
     return list_wines
 
 
+@pytest.mark.cases(1)
 @with_and_without_price
 @pytest.mark.parametrize("reindex", [partial(run_job, "search-origins"), index.rebuild])
 def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upgrade, reindex, target):
@@ -71,6 +72,7 @@ def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upg
     assert [line[:25] for line in reported()] == ["Dom Perignon 2019 £199.00"]
 
 
+@pytest.mark.expensive
 @with_and_without_price
 def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target):
     watch("champagne", target)
@@ -81,6 +83,7 @@ def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target)
     assert len(early + reported()) == 1
 
 
+@pytest.mark.expensive
 @with_and_without_price
 def test_new_keys_report_none_of_the_noted_wines_but_later_drops(list_before_upgrade, target):
     watch("champagne", target)
@@ -94,6 +97,7 @@ def test_new_keys_report_none_of_the_noted_wines_but_later_drops(list_before_upg
     assert len(reported()) == 1
 
 
+@pytest.mark.expensive
 def test_the_pages_of_a_search_show_the_wines_at_its_price_that_it_has_only_noted(list_before_upgrade, client):
     alert = watch("champagne", 200)
     list_before_upgrade()
@@ -113,6 +117,7 @@ def test_a_drop_before_the_wines_are_indexed_again_is_reported(list_before_upgra
     assert reported() == ["Dom Perignon 2019 £190.00 at Shop GB, below your £200.00"]
 
 
+@pytest.mark.expensive
 def test_a_search_that_is_saved_during_the_upgrade_gets_its_first_report(list_before_upgrade):
     list_before_upgrade()
     run_job("search-documents")
@@ -120,6 +125,7 @@ def test_a_search_that_is_saved_during_the_upgrade_gets_its_first_report(list_be
     assert reported() == ["Krug Vintage 2019 £180.00 at Shop GB, below your £200.00"]
 
 
+@pytest.mark.cases(1)
 @imports_lists
 @with_and_without_price
 @pytest.mark.parametrize(("shop", "price"), [("A", 100), ("B", 220)])
@@ -144,6 +150,7 @@ def test_a_drop_that_comes_with_the_tags_is_reported_although_the_index_lags():
     assert reported() == ["Domaine Verrat Le Puits 2019 £190.00 at Shop A, below your £200.00"]
 
 
+@pytest.mark.expensive
 @imports_lists
 def test_a_tag_counts_until_the_shop_removes_it():
     for hours, (tags, price, count) in enumerate([("Jura", 100, 1), ("Jura", 90, 1), ("", 90, 0)]):

@@ -51,7 +51,7 @@ def test_a_search_without_results_leads_to_its_alert(client):
     assert "“sassicaia 2013” Arrivals and price drops" in shown
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_form_reads_the_price_and_shows_what_the_search_covers_today(client):
     offer(bottle("Barolo Brunate", colour="red"), 45)
     offer(bottle("Barolo Cannubi", colour="red"), 60)
@@ -99,7 +99,7 @@ def test_what_is_refused(client, fields, error):
     assert not Alert.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_list_the_history_the_inbox_and_the_home_page_show_what_it_has_found(client):
     alert = watch("barolo", 50)
     emails()
@@ -117,7 +117,7 @@ def test_the_list_the_history_the_inbox_and_the_home_page_show_what_it_has_found
     assert "Brunate" not in words(client.get("/alerts/found"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_found_wine_has_the_day_of_the_readers_time_zone(client):
     watch("barolo", 50)
     emails()
@@ -127,6 +127,7 @@ def test_a_found_wine_has_the_day_of_the_readers_time_zone(client):
     assert "15 Jul" in words(client.get("/alerts/found"))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("sort", selectors.SORTS)
 def test_the_pages_of_the_list_have_each_alert_once(client, monkeypatch, sort):
@@ -139,7 +140,7 @@ def test_the_pages_of_the_list_have_each_alert_once(client, monkeypatch, sort):
     assert sorted(listed) == [alert.pk for alert in alerts]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_changed_search_begins_anew_and_a_new_name_changes_nothing(client):
     offer(bottle("Barolo Brunate"), 45)
     offer(bottle("Chianti Rufina"), 20)

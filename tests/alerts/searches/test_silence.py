@@ -53,6 +53,7 @@ def notices():
     return emails("account-mail")
 
 
+@pytest.mark.expensive
 def test_each_kind_of_alert_counts_its_own_wines_and_shops(barolo):
     older, other = offer(bottle("Massolino Barolo", 2016), 70, at="DE"), bottle("Vietti Barolo")
     Wine.objects.filter(pk__in=[barolo.pk, older.pk]).update(family_id=uuid4())
@@ -73,6 +74,7 @@ def test_each_kind_of_alert_counts_its_own_wines_and_shops(barolo):
     assert "Watches 2 wines at 2 shops." in shown(alert)
 
 
+@pytest.mark.expensive
 def test_an_unreadable_shop_is_named_after_its_offers_have_lapsed(barolo):
     narrow, wide = watch("massolino"), watch("barolo")
     last_read("GB", days_ago=13, failures=15)
@@ -84,6 +86,7 @@ def test_an_unreadable_shop_is_named_after_its_offers_have_lapsed(barolo):
     assert shown().count("No prices from Shop GB") == 2
 
 
+@pytest.mark.expensive
 def test_an_alert_that_covers_nothing_says_so_above_its_button_with_near_names(barolo):
     alert = watch("masolino")
     buttons = {
@@ -108,6 +111,7 @@ def test_the_form_of_a_search_for_a_place_counts_the_wines_without_an_origin(bar
     assert "the origin" not in page("/alerts/search?q=massolino")
 
 
+@pytest.mark.expensive
 def test_the_list_makes_no_query_for_each_alert(barolo):
     watch("barolo"), ask(10, of=barolo), shown()
     few = count_queries(shown)
@@ -145,6 +149,7 @@ def test_only_people_who_get_the_emails_of_an_alert_are_emailed(barolo):
     assert [sent.to for sent in notices()] == [[person("erin").email]]
 
 
+@pytest.mark.expensive
 def test_a_holiday_of_the_site_sends_no_email(barolo):
     ask(10, of=barolo)
     last_read("GB", days_ago=20, failures=7)
@@ -152,6 +157,7 @@ def test_a_holiday_of_the_site_sends_no_email(barolo):
     assert notices() == []
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("fields", [{"failures": 20}, {"stopped_at": NOW - 400 * DAY}])
 def test_a_shop_that_we_do_not_read_is_heard_while_it_sends_its_prices(barolo, fields):
     alert = ask(10, of=barolo)
@@ -162,6 +168,7 @@ def test_a_shop_that_we_do_not_read_is_heard_while_it_sends_its_prices(barolo, f
     assert notices() == []
 
 
+@pytest.mark.expensive
 def test_a_merchant_is_out_once_its_files_are_refused_and_not_between_two_files(barolo):
     ask(10, of=barolo)
     taken(shop("GB"), csv(row(1)))
@@ -171,6 +178,7 @@ def test_a_merchant_is_out_once_its_files_are_refused_and_not_between_two_files(
     assert "We’ve had no usable prices from Shop GB since" in notices()[0].body
 
 
+@pytest.mark.expensive
 def test_a_merchant_whose_prices_are_overdue_is_out_until_the_next_arrive(barolo):
     alert, now = ask(10, of=barolo), timezone.now()
     record_arrival(merchant=shop("GB"), system="shopify", now=now - 10 * DAY)

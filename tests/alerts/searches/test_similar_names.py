@@ -27,6 +27,7 @@ def wish(client, name, **fields):
     return f"/alerts/{Alert.objects.latest('pk').pk}"
 
 
+@pytest.mark.expensive
 def test_only_wines_of_the_same_producer_are_suggested(bussia):
     alice = browser("alice")
     found = get(alice, "/cellar/add?wine=hollin+barolo+gullfeather")
@@ -36,6 +37,7 @@ def test_only_wines_of_the_same_producer_are_suggested(bussia):
     assert "similar names" not in get(alice, wish(alice, "Quillfeather Barolo Bussia"))
 
 
+@pytest.mark.expensive
 def test_an_accepted_name_is_watched_at_the_same_price_and_vintage(bussia):
     alice = browser("alice")
     alert = wish(alice, "Hollin Barolo Gullfeather", any_vintage="no")
@@ -49,6 +51,7 @@ def test_an_accepted_name_is_watched_at_the_same_price_and_vintage(bussia):
     assert len(emails()) == 1
 
 
+@pytest.mark.expensive
 def test_an_alert_for_a_wine_that_no_shop_lists_counts_the_accepted_one_too(bussia):
     alice = browser("alice")
     alert = f"/alerts/{ask(50, of=bottle('Hollin Barolo'), currency='GBP').pk}"

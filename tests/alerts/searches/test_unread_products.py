@@ -60,6 +60,7 @@ def titles(text="zuccardi", shopper=None, *, days_later=0, **filters):
     return [product.title for at_shop in shops for product in at_shop.products]
 
 
+@pytest.mark.expensive
 def test_the_search_the_form_and_the_alert_show_them_and_blame_no_spelling():
     set_rates()
     offer(bottle("Zuccardo Riserva"), 20)  # which the search takes “zuccardi” for
@@ -152,6 +153,7 @@ def test_the_job_adds_the_rows_of_webhooks_but_no_pasted_page_or_retired_wine(mo
     assert UnreadDocument.objects.count() == 2
 
 
+@pytest.mark.expensive
 def test_an_operator_hides_a_row_also_in_an_earlier_release(client):
     glass = "Zuccardi wine glass"  # which we have set aside ourselves
     send(CONCRETO, FOSIL, glass)
@@ -176,6 +178,7 @@ def test_an_import_indexes_all_its_rows_and_a_search_stops_counting(monkeypatch)
     assert at_shop.summary.startswith("Shop GB lists at least 4 more")
 
 
+@pytest.mark.expensive
 def test_an_alert_that_covers_nothing_else_is_in_one_email_about_silence_and_in_none_about_prices():
     set_rates()
     offer(bottle("Catena Malbec"), 20, at="FR")

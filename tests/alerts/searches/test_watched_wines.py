@@ -28,6 +28,7 @@ def wine_page(title, *, owner="alice"):
     return words(f"/wines/{wine_of(title).pk}", signed_in(person(owner)))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(
     ("any_vintage", "ticked", "watched"),
     [
@@ -63,6 +64,7 @@ def test_a_wines_page_shows_the_alerts_that_watch_it_only_to_their_owner():
     assert "or less" not in wine_page(VINTAGE, owner="bob")
 
 
+@pytest.mark.expensive
 def test_a_shops_wines_have_the_breadth_of_their_narrowest_active_search():
     watch("dravelome", 5)
     watch("dravelome magnum")
@@ -73,6 +75,7 @@ def test_a_shops_wines_have_the_breadth_of_their_narrowest_active_search():
     assert callbacks.find_searched_wines("mch_b") == {wine_of(VINTAGE).pk: 2, wine_of(MAGNUM).pk: 1}
 
 
+@pytest.mark.expensive
 def test_the_page_of_found_wines_names_an_offer_once():
     watch("dravelome", 125, currency="USD")
     watch("dravelome 2018", 125, currency="USD")
@@ -80,12 +83,14 @@ def test_the_page_of_found_wines_names_an_offer_once():
     assert words("/alerts/found", signed_in(person())).count("$120.00") == 1
 
 
+@pytest.mark.expensive
 def test_the_home_page_names_an_offer_once():
     ask(125, OWN, any_vintage=True)
     watch("dravelome", 125, currency="USD")
     assert words("/", signed_in(person())).count("$120.00 at Shop b, your price") == 1
 
 
+@pytest.mark.expensive
 def test_the_home_page_speaks_of_no_price_to_a_person_who_gave_none():
     watch("dravelome")
     assert "at your price" not in words("/", signed_in(person())).lower()

@@ -24,6 +24,7 @@ def import_wishes(client, *rows):
     return post(client, f"/cellar/imports/{Import.objects.get().pk}/apply", alerts="on")
 
 
+@pytest.mark.expensive
 def test_wishes_that_no_shop_has_are_reported_when_they_arrive(alice):
     import_wishes(alice, "Clos Rougeard Le Bourg,2015,,£150", "Rayas,,,", "Sassicaia,2016,Magnum,")
     assert (Alert.objects.count(), reported()) == (3, [])
@@ -40,6 +41,7 @@ def test_wishes_that_no_shop_has_are_reported_when_they_arrive(alice):
     ]
 
 
+@pytest.mark.expensive
 def test_a_wish_without_a_year_is_for_any_vintage_but_not_for_a_half_bottle(alice):
     offer(bottle("Tignanello", 2019), 160)
     offer(bottle("Tignanello", 2020), 180)

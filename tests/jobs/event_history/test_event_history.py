@@ -277,7 +277,7 @@ FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
 """
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_no_query_scans_a_large_table(queue_db: None, settings: Any) -> None:
     settings.EVENT_HISTORY_SCAN_LIMIT = 100  # a backlog within the limit may be read whole
     with connection.cursor() as cursor:

@@ -53,7 +53,7 @@ def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(s
     assert "No other incidents are open." in mail.outbox[1].body
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_symptom_that_outlives_its_cause_becomes_an_alarm_of_its_own(site: WatchedSite, send: Any) -> None:
     send("a")
     site.running.remove("worker")
@@ -67,7 +67,7 @@ def test_a_symptom_that_outlives_its_cause_becomes_an_alarm_of_its_own(site: Wat
     assert site.subjects[3:] == ["Resolved: strict is late"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_after_their_cause_only_symptoms_that_nobody_was_notified_of_are_emailed(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
@@ -101,7 +101,7 @@ def test_an_unavailable_provider_explains_what_waits_for_it_and_nothing_else() -
     assert find_cause(history, [outage, emails], ALARMS) is None
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_provider_that_just_became_unavailable_already_holds_its_symptoms_back(
     site: WatchedSite, send: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -144,7 +144,7 @@ def test_the_broken_feed_of_one_merchant_is_one_alarm_for_all_subscriptions(site
     assert site.subjects[1:] == ["Dead letters from merchant mch_082 still need a decision"], "now it is a page"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_incident_about_dead_letters_ends_when_all_are_decided(site: WatchedSite) -> None:
     """A redrive restarts the time that the letters it left out may wait, and the alarm is silent meanwhile."""
     add_dead_letter("history", timedelta(0))
@@ -162,7 +162,7 @@ def test_an_incident_about_dead_letters_ends_when_all_are_decided(site: WatchedS
     assert f"The problem ended at {utc(DeadLetter.objects.get().decided_at)}" in mail.outbox[-1].body
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_new_dead_letters_that_are_decided_in_time_do_not_keep_an_incident_open(site: WatchedSite) -> None:
     add_dead_letter("history", timedelta(0))
     site.monitor_for(minutes=20)
@@ -175,7 +175,7 @@ def test_new_dead_letters_that_are_decided_in_time_do_not_keep_an_incident_open(
     assert "Resolved: Dead letters from history still need a decision" in site.subjects
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_alarms_of_one_kind_that_open_together_are_one_email(site: WatchedSite, send: Any) -> None:
     """Whatever holds up several subscriptions at once: a slow database, a lock, too few workers."""
     send("a")  # for two subscriptions
@@ -253,7 +253,7 @@ def test_a_page_that_nobody_acknowledges_is_repeated_less_and_less_often(site: W
     assert len(site.subjects) == 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
@@ -321,7 +321,7 @@ def _refuse() -> Any:
     raise OperationalError("connection refused")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_email_that_could_not_be_sent_before_all_was_over_is_left_out(
     site: WatchedSite, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -44,6 +44,7 @@ def plant(monkeypatch, alarm, subjects):
     monkeypatch.setattr(monitor, "health_checks", lambda: [*others, check])
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("time", [10 * HOUR, 3 * DAY])
 def test_a_night_or_a_weekend_is_recorded_and_notifies_nobody(home, send, time):
     send("a")

@@ -48,6 +48,7 @@ def test_a_cancelled_task_that_was_claimed_ahead_never_begins(start: Start, file
     assert not TaskRecord.objects.filter(status="RUNNING").exists()
 
 
+@pytest.mark.expensive
 def test_cancelling_a_task_in_a_thread_costs_its_neighbour_no_attempt(start: Start, file: str) -> None:
     start("threads")
     result, neighbour = [tasks.wait.using(backend="threads").enqueue(file) for _ in range(2)]

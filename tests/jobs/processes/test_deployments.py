@@ -43,6 +43,7 @@ def test_restarts_during_a_long_effect_cost_no_receive(send, processes, gate, ty
     assert gate.seen("finished") == [1]
 
 
+@pytest.mark.expensive
 def test_a_long_effect_that_was_in_two_crashes_holds_up_nobody_and_a_restart_costs_it_nothing(send, processes, gate):
     send("a", type_="do_outside", gate=str(gate.folder))
     Delivery.objects.update(receive_count=2, lease_token=1)

@@ -49,6 +49,7 @@ def output_of(processes: Processes, work: str, then: str = "pass") -> list[str]:
     return processes.log(parent).splitlines()
 
 
+@pytest.mark.expensive
 def test_it_has_a_session_of_its_own_and_runs_only_its_own_exit_handlers(processes: Processes) -> None:
     assert output_of(processes, "pass") == [
         "group of its own: True",

@@ -52,6 +52,7 @@ def supervise(processes: Processes, work: str) -> tuple[Any, str]:
     return processes.start("-c", SUPERVISED.format(work=work, port=port)), port
 
 
+@pytest.mark.expensive
 def test_a_worker_without_its_database_is_alive_until_it_has_stopped(processes: Processes) -> None:
     port = str(free_port())
     command = ("manage.py", "run_worker", "--with-scheduler", "--health-check", port)
@@ -98,6 +99,7 @@ def test_clients_that_send_nothing_hold_up_no_check(processes: Processes) -> Non
         wait_until(lambda: health.ask(port) == ALIVE, what="it still answers")
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("address", ["", "0", "70000", "http://127.0.0.1:8001"])
 def test_the_command_explains_a_bad_address_and_needs_no_library(address: str) -> None:
     command = [sys.executable, "-S", "-m", "jobs.health", address]

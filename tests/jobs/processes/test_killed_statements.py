@@ -56,6 +56,7 @@ def test_a_statement_has_ended_when_the_time_limit_of_its_task_is_recorded(start
     assert not blocked()
 
 
+@pytest.mark.expensive
 @pytest.mark.usefixtures("locked_row")
 def test_a_statement_ends_with_a_crash_a_cancellation_and_an_error_that_abandons_it(
     start: Start, processes: Processes

@@ -42,6 +42,7 @@ def test_the_reserve_goes_to_another_worker_when_no_child_becomes_free(
     go_on(f"{file}.slow")
 
 
+@pytest.mark.expensive
 def test_no_task_of_the_reserve_waits_behind_a_slow_one(start: Start, file: str) -> None:
     quick = tasks.quick.using(backend="threads")
     results = [quick.enqueue(file, number) for number in range(6)]
@@ -52,6 +53,7 @@ def test_no_task_of_the_reserve_waits_behind_a_slow_one(start: Start, file: str)
     go_on(f"{file}.slow")
 
 
+@pytest.mark.expensive
 def test_a_cancelled_task_of_the_reserve_never_begins(start: Start, file: str, reserve: list[Any]) -> None:
     start("single", **PATIENT)
     notes(f"{file}.slow", 1)
@@ -63,6 +65,7 @@ def test_a_cancelled_task_of_the_reserve_never_begins(start: Start, file: str, r
     assert notes(file) == ["0", "2"]
 
 
+@pytest.mark.expensive
 def test_a_retry_is_not_prefetched_and_keeps_its_place(start: Start, file: str, reserve: list[Any]) -> None:
     database.execute("UPDATE jobs_delivery SET receive_count = 1 WHERE event_id = %s", [reserve[1].id])
     start("single", **PATIENT)

@@ -44,6 +44,7 @@ def test_tasks_that_are_claimed_ahead_begin_by_priority(start: Start, file: str)
     assert len(set(TaskRecord.objects.values_list("last_attempted_at"))) < 100, "they were claimed together"
 
 
+@pytest.mark.expensive
 def test_urgent_atomic_tasks_overtake_a_backlog(start: Start, file: str, processes: Processes) -> None:
     with transaction.atomic():
         for priority in [0] * 1000 + [5] * 3:

@@ -33,6 +33,7 @@ def test_a_worker_runs_tasks_and_kills_them_with_their_programs(start: Start, fi
     assert processes.log(worker).count("processes.start_fresh") == 1
 
 
+@pytest.mark.expensive
 @pytest.mark.usefixtures("schedule")
 def test_serve_runs_the_site_and_a_scheduled_job(processes: Processes, address: str) -> None:
     make_latest_slot_due(JOB)

@@ -157,6 +157,7 @@ def test_a_worker_whose_supervisor_was_killed_ends_by_itself(send: Any, processe
     wait_until(lambda: not is_running(child), what="the orphan ends")
 
 
+@pytest.mark.expensive
 def test_an_idle_worker_of_the_site_holds_at_most_seven_connections(processes: Processes) -> None:
     sessions = "SELECT FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'idle-worker'"
     worker = processes.worker(PGAPPNAME="idle-worker")

@@ -89,6 +89,7 @@ def project(tmp_path_factory):
         yield made
 
 
+@pytest.mark.expensive
 def test_the_first_migrate_can_enqueue_a_task(project):
     project.manage("migrate", "orders")  # with no later migration of the queue than the one that the docs name
     project.manage("migrate")
@@ -97,6 +98,7 @@ def test_the_first_migrate_can_enqueue_a_task(project):
         assert session.execute("SELECT FROM jobs_message_default").rowcount == 0, "it is in its month of the log"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("way", WITHOUT_MIGRATIONS)
 def test_tests_without_migrations_run_tasks(project, way):
     project.write(f"shop/{way}.py", f"from shop.settings import *\n{WITHOUT_MIGRATIONS[way]}")

@@ -91,6 +91,7 @@ def assert_forked_without_sharing(log: str, telemetry: Telemetry) -> None:
     assert len(telemetry.connections) >= 3, "the supervisor, the worker and a child have sent"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("set_up", ["sentry_with_log_events", "sentry_without_logging"])
 def test_sentry_gets_each_failed_attempt_once_under_the_tasks_name(
     project: Project, tmp_path: Path, set_up: str
@@ -108,6 +109,7 @@ def test_sentry_gets_each_failed_attempt_once_under_the_tasks_name(
     assert_forked_without_sharing(log, telemetry)
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     "place", ["IN_MANAGE", *(pytest.param(place, marks=pytest.mark.soak) for place in ("IN_READY", "IN_SETTINGS"))]
 )
@@ -134,6 +136,7 @@ def test_a_fork_may_fork_although_its_parent_was_in_the_middle_of_a_request(proj
     assert "with a socket of its own: starts fresh" in printed
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("method", [pytest.param("fork", marks=pytest.mark.soak), "fresh"])
 def test_a_read_only_file_system_suffices_and_the_forks_of_a_task_have_their_own_sessions(
     project: Project, method: str
@@ -143,6 +146,7 @@ def test_a_read_only_file_system_suffices_and_the_forks_of_a_task_have_their_own
     assert "ERROR" not in log
 
 
+@pytest.mark.expensive
 def test_the_manuals_settings_give_one_email_for_thirty_equal_failures(project: Project) -> None:
     manual = (ROOT / "docs/queue/monitoring.md").read_text()
     (recipe,) = re.findall(r"^LOGGING = .*?^}", manual, re.MULTILINE | re.DOTALL)

@@ -126,6 +126,7 @@ def test_started_twice_it_runs_each_task_and_each_slot_once(project):
     assert processes_in(project.folder) == []
 
 
+@pytest.mark.expensive
 def test_commands_that_end_need_no_second_connection_from_the_pool(project):
     project.manage("shell", "-c", "from orders.tasks import greet; greet.enqueue('once')")
     assert "1 message processed" in project.manage("run_worker", "emails", "--until-empty")
@@ -133,6 +134,7 @@ def test_commands_that_end_need_no_second_connection_from_the_pool(project):
     assert ": ran" in project.manage("run_job", "ledger-purge")
 
 
+@pytest.mark.expensive
 def test_reload_survives_a_syntax_error_and_then_runs_the_new_code(project):
     words = project.folder / "orders/words.py"
     project.manage("shell", "-c", GREET_TOMORROW)

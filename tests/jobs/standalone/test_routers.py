@@ -112,10 +112,12 @@ def project(tmp_path_factory):
         yield made
 
 
+@pytest.mark.expensive
 def test_the_tests_of_the_project_find_the_queue_in_the_default_database(project):
     assert "Ran 2 tests" in project.manage("test", "--noinput")
 
 
+@pytest.mark.expensive
 def test_another_alias_can_create_the_tables_and_a_publisher_warns_until_the_routes_are_migrated(project):
     project.manage("migrate", "--database=owner")
     assert "route.not_migrated routes=invoices" in project.manage("shell", "-c", PUBLISH)

@@ -61,6 +61,7 @@ def project(tmp_path_factory):
         yield made
 
 
+@pytest.mark.expensive
 def test_the_commands_of_django_work(project):
     assert "no issues" in project.manage("check", "--database=default")
     assert "No changes" in project.manage("makemigrations", "--check")
@@ -70,12 +71,14 @@ def test_the_commands_of_django_work(project):
     project.manage("migrate", "jobs", "zero")
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("command", ["run_worker", "run_worker --reload", "run_scheduler", "dead_letters list"])
 def test_a_command_of_the_queue_says_what_it_needs(project, command):
     (line,) = project.manage(*command.split(), code=1).splitlines()
     assert line.startswith(f"CommandError: {REFUSAL}")
 
 
+@pytest.mark.expensive
 def test_our_backend_says_what_it_needs(project):
     assert "jobs.E028" in project.manage("check", "--settings=shop.our_backend", code=1)
     for call in ("enqueue()", "get_result('1')"):

@@ -54,6 +54,7 @@ def _any_backlog(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(store, "MAX_CANDIDATES", request.param)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @both_kinds
 @pytest.mark.usefixtures("_any_backlog")

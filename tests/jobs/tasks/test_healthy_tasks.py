@@ -106,7 +106,7 @@ def test_tasks_make_room_when_another_part_of_their_worker_is_refused(
     assert {call.kwargs["batch"] for call in claim.call_args_list} == {1}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("writer", [examples.write_patiently, examples.write_patiently_atomic], ids=lambda t: t.name)
 def test_a_backoff_is_no_lateness_until_it_has_ended(writer: Any, alarms: Alarms) -> None:
     names = [str(number) for number in range(20)]

@@ -190,6 +190,7 @@ FROM jobs_delivery, generate_series(1, 5000) AS n
 ROWS_READ = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'jobs_delivery'"
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("priority", [-1, 0, 1])

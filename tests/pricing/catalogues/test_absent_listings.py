@@ -102,7 +102,7 @@ def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
     assert CatalogueSettings.objects.get().rows == 10
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_person_can_accept_a_size_on_its_first_day(merchant, before):
     small = csv(*map(row, range(1, 8)))
     first = taken(merchant, small, hours=24, absent="withdraw")
@@ -138,6 +138,7 @@ def test_the_setting_take_broken_imports_the_rows_before_the_error(merchant, bef
     assert not importer.accept_size(file_id=file.pk)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "why"),

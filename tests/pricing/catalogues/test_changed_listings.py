@@ -57,6 +57,7 @@ def year_of(wine_id):
     return Wine.objects.get(pk=wine_id).vintage
 
 
+@pytest.mark.cases(2)
 def test_an_alert_hears_of_a_wine_whose_colour_comes_and_goes(sell):
     wine_id = sell(MONTHELIE, 2019, 60)
     create_alert(wine_id, "50.00")
@@ -68,6 +69,7 @@ def test_an_alert_hears_of_a_wine_whose_colour_comes_and_goes(sell):
     assert (Wine.objects.get().colour, Arrival.objects.count()) == ("white", 0)
 
 
+@pytest.mark.cases(2)
 def test_red_does_not_become_white_by_way_of_a_title_without_a_colour(sell):
     create_alert(sell(f"{MONTHELIE} Rouge", 2019, 60), "55.00")
     for title, price in ((MONTHELIE, 60), (f"{MONTHELIE} Blanc", 60), (f"{MONTHELIE} Blanc", 52)):
@@ -132,6 +134,7 @@ def test_the_price_of_a_replaced_id_does_not_return_when_the_new_one_leaves():
     assert prices_of(wine_id) == []
 
 
+@pytest.mark.cases(2)
 def test_a_new_year_in_the_title_beats_a_stale_field(sell):
     create_alert(sell(f"{SANCERRE} 2021", 2021, 40), "35.00")
     new = sell(f"{SANCERRE} 2023", 2021, 33)

@@ -57,7 +57,7 @@ BOTTLES = csv("Hollin Barolo,2019,1,70", "Marten Rioja,2019,6,120", head="Name,V
 PLOTS = csv("Falk Riesling,2019,Hasenberg,70", "Falk Riesling,2019,Dellchen,60", head="Name,Vintage,Plot,Price")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("data", "kinds"), [(BRANDS, {"brand": ""}), (BOTTLES, {"bottles": "pack"}), (PLOTS, {"plot": ""})]
 )
@@ -74,7 +74,7 @@ def test_a_new_question_stops_no_merchant_and_changes_no_listing(shop, data, kin
     assert find_remedy(condition.subject)[1] == reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_confirming_the_columns_ends_the_question_and_withdraws_nothing(shop, correct):
     imported_by_older_release(shop, BRANDS, brand="")
     again = correct(taken(shop, BRANDS, hours=24), {})
@@ -88,6 +88,7 @@ def test_a_new_column_that_could_make_prices_false_still_stops_a_file(shop):
     assert (file.status, offers()) == ("refused", [("Hollin Barolo 2019", 70)])
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("ids", [("", "", ""), ("SKU,", "a,", "b,")], ids=["without IDs", "with IDs"])
 @pytest.mark.parametrize(
@@ -143,7 +144,7 @@ def test_leaving_a_sheet_out_withdraws_its_offers(shop, correct):
     assert offers() == [("Hollin Barolo 2019", 70)]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_form_of_a_large_workbook_shows_a_part_and_keeps_the_choices_of_the_others(client, shop, correct):
     head = ["Name", "Vintage", "Price", *(f"Extra {n}" for n in range(200)), "Bottles"]
     sheets = [[head, [f"Hollin Barolo {name}", 2019, 70, *["x"] * 200, 4]] for name in ("Bussia", "Cannubi")]

@@ -71,7 +71,7 @@ def test_choosing_needs_the_right_to_change_settings(client, merchant):
     assert client.post(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])).status_code == 403
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_report_names_sheets_columns_and_the_sheet_of_a_rejected_row(merchant):
     shelf(2)
     head = ["Wine", "Vintage", "Size", "Price USD", "Shelf"]

@@ -208,7 +208,7 @@ def test_a_table_without_known_names_gets_a_guess_and_a_question():
     assert taken.questions == ["Is “Column 1” the wine name?", "Is “Column 3” the price?"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_choice_holds_for_another_order_and_sheet_name_but_not_for_new_columns():
     chosen = {"May": {"bor": "title", "ár": "bottle_price", "méret": "size", "price": ""}, "Old": None}
     sheet = [["Price", "Méret", "Ár", "Bor"], [1, "M", 90, "Aszú"]]

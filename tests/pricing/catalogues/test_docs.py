@@ -17,7 +17,7 @@ from tests.helpers.catalogues.reading import take
 GUIDE = "\n".join(page.read_text() for page in sorted((settings.BASE_DIR / "docs/merchants").glob("price-list*.md")))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_column_names_in_the_guide_are_recognized():
     table = GUIDE.partition("| field | some of its names |")[2].partition("\n\n")[0]
     names = {field: re.findall(r"`([^`]+)`", cell) for field, cell in re.findall(r"^\| (\w+) \| (.*) \|$", table, re.M)}

@@ -217,7 +217,7 @@ def test_files_of_two_merchants_are_independent(merchant):
     assert Listing.objects.count() == 2
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_all_rejected_rows_are_counted_and_the_first_thousand_are_reported(merchant, settings):
     settings.CATALOGUE_CHUNK = 300
     shelf(1)
@@ -238,7 +238,7 @@ def test_prices_without_a_currency_use_the_merchants_and_are_reported(merchant):
     assert report.notes(file) == ["Prices without a currency: 1, read as USD."]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_small_chunks_and_windows_give_the_same_result(merchant, settings):
     shelf(7)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 3, 2
@@ -265,7 +265,7 @@ def problems(file):
     return [tuple(each.values()) for each in report.as_json(file)["problems"]]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_problems_are_counted_by_reason_with_an_example(merchant, settings):
     settings.CATALOGUE_WINDOW = settings.CATALOGUE_CHUNK = 2
     shelf(2)

@@ -126,6 +126,7 @@ def test_a_rejected_row_does_not_change_a_sold_out_listing(merchant):
 # --- What is harder to read than last time ends nothing ------------------------------------------------------------
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("vintage", ["2019.0", "2 019", "'2019"])
 def test_a_vintage_written_as_a_number_is_the_same(merchant, vintage):
     shelf(1)

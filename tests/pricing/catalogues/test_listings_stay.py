@@ -62,6 +62,7 @@ def send_without_details(monkeypatch):
     return send_list
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("ids", ["unique", "repeated", "none"])
 def test_removing_or_reordering_other_rows_moves_no_listing(ids):
     for seed in range(2):
@@ -127,6 +128,7 @@ def test_a_row_without_an_id_keeps_its_wine_however_far_its_price_falls():
     assert send("a", "Château Bellevue 2019;20", head="Wine;Price", day=1) == {20: first[120]}
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("head", "sku"), [(HEAD, "1;"), (WITHOUT_IDS, "")], ids=["with IDs", "without IDs"])
 def test_a_listing_keeps_its_alert_and_history_when_its_name_gains_the_grape(send_without_details, head, sku):
     wine_id = send_without_details("a", f"{sku}{CABERNET};90", head=head)[90]

@@ -82,6 +82,7 @@ def test_a_missing_row_lapses_after_a_month_of_warnings_and_counts_again_when_it
     assert gone() == []
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(
@@ -113,7 +114,7 @@ def test_a_shorter_file_that_repeats_withdraws_the_rest_with_that_policy(send):
     assert (send(2, SEVEN).shrunken, gone()) == (False, [8, 9, 10])
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("policy", ["keep", "report"])
 def test_a_merchant_can_choose_to_keep_missing_rows_and_is_warned_again_after_another_choice(send, policy):
@@ -161,7 +162,7 @@ def upgrade():
     call_command("run_job", "missing-rows")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 def test_rows_that_left_before_an_upgrade_get_a_whole_month_of_warnings(send):
     for day in range(6):

@@ -89,7 +89,7 @@ def test_the_example_files_of_the_api_description_are_imported(merchant, key, me
     assert prices() == {"wn_4417": "154.00"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_long_file_is_imported_in_several_turns(merchant, key, settings):
     settings.CATALOGUE_TURN = timedelta(0)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
@@ -254,7 +254,7 @@ def test_accepting_the_size_of_a_shrunken_file_needs_a_permission(client, mercha
     assert CatalogueSettings.objects.get().rows == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("field", "value"),
     [("delimiter", "x"), ("encoding", "klingon"), ("columns", '{"taste": "Nose"}'), ("format", "xls")],
@@ -299,6 +299,7 @@ def test_the_command_imports_a_file_and_prints_a_report(merchant, stock):
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("way", ["webhook address", "upload", "command"])
 def test_a_workbook_can_be_uploaded_and_imported_by_command(client, merchant, key, tmp_path, way):

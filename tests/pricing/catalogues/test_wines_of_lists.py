@@ -163,6 +163,7 @@ def test_waiting_listings_get_their_wines_once_their_merchant_may_add_some():
     assert pages() == {"Château Lestage 2016": [50], "Hollin Shiraz 2020": [12]}
 
 
+@pytest.mark.expensive
 def test_the_number_of_statements_does_not_grow_with_the_rows():
     def statements(shop, count):
         rows = [f"{n},Château {shop}{'abcdefghij'[n % 10]}{'klmnop'[n // 10]}ac 2016,,,,50" for n in range(count)]

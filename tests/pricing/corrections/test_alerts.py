@@ -116,6 +116,7 @@ def test_a_wrong_price_that_is_not_emailed_yet_never_is(matched):
     assert (subjects(), alert.state, alert.wine_id) == ([], "armed", A)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("kind", ["threshold", "low"])
 @pytest.mark.parametrize("wrong_shop", ["x", "y"])
 def test_an_email_about_a_wrong_price_does_not_keep_back_the_right_one(kind, wrong_shop):
@@ -142,6 +143,7 @@ def test_a_new_alert_does_not_see_the_price_that_has_left():
     assert "$300.00 at Shop y" in subject
 
 
+@pytest.mark.expensive
 def test_a_wine_is_in_stock_through_a_merge_and_out_of_it_through_the_undo():
     sell("x", A, 180)
     alert, in_stock_already = watch(B, kind="back"), watch(A, kind="back", owner="bob")

@@ -73,7 +73,7 @@ def test_a_price_that_arrives_during_an_undo_goes_to_its_own_wine(monkeypatch):
     assert (offers(A), offers(B)) == ({"x": 35}, {})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_undo_takes_back_what_was_sent_under_the_old_id_since():
     send("both", (A, "35"), (B, "300"))
     send("own", (B, "310"))
@@ -167,7 +167,7 @@ def stock():
     return dict(StockItem.objects.values_list("wine", "on_hand"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("correct", [merge, lambda: move("x")])
 def test_stock_follows_its_offer(correct):
     Seller.objects.create(merchant=shop("x"), orders_to="orders@x.example")

@@ -72,7 +72,7 @@ def test_the_other_wine_is_found_by_its_address_and_merged_into_this_one(operato
     assert Wine.objects.get(pk=B).merged_into_id == A
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("choice", [{"to": B}, {"new": "1"}])
 def test_an_operator_moves_a_listing_out(operator, choice):
     sell("x", A, 35)
@@ -85,7 +85,7 @@ def test_an_operator_moves_a_listing_out(operator, choice):
     assert Correction.objects.count() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_several_listings_move_to_one_new_wine_in_one_correction(operator):
     sell("y", A, 300)
     for name, listing in (("x", "1"), ("x", "2"), ("z", "1")):
@@ -137,7 +137,7 @@ def test_likely_duplicates_show_shop_and_price_with_the_same_queries_for_any_num
     assert queries() == few
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_bulk_merge_follows_its_own_merges_and_keeps_the_stated_vintage(operator):
     undated, other_year = cast.wine("c", vintage=None, vintage_unknown=True), cast.wine("d", vintage=2015)
     Wine.objects.filter(pk=undated.pk).update(created_at=cast.NOW)

@@ -125,6 +125,7 @@ def test_a_removed_price_stays_removed_and_can_be_restored_at_its_new_wine():
     assert history(B) == [90, 180]
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("correct", [merge, lambda: move("x")])
 @pytest.mark.parametrize("own_price", [None, 100, 180, 250])
@@ -165,7 +166,7 @@ def test_prices_since_a_merge_go_back_with_their_shop():
     assert_rebuilds_the_same()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_chart_ends_with_the_cheaper_price_of_a_shop_that_sold_both_wines():
     sell("x", A, 150, days_ago=9)
     sell("x", B, 200, days_ago=5)
@@ -267,7 +268,7 @@ def test_a_new_wine_that_another_shop_sells_by_now_outlasts_the_undo():
     assert (offers(A), offers(correction.target_id)) == ({"x": 35}, {"y": 36})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_merged_wines_lead_to_the_last_wine_directly_and_are_undone_in_reverse_order():
     cast.wine("c")
     sell("x", A, 35)
@@ -335,7 +336,7 @@ def test_names_follow_a_correction():
     assert names() == {"of x": B, "of y": A}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_picture_follows_the_shop_that_it_is_from():
     url = "https://x.example/bottle.jpg"
     sell("x", A, 35, offer_details={"image_url": url})
@@ -374,7 +375,7 @@ def test_the_next_import_keeps_the_corrections(tmp_path):
     assert (offers(B), offers("wn_c")) == ({"x": 170}, {"x": 30})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("seed", range(4, 8))
 def test_any_mix_of_prices_and_corrections_leaves_each_wine_the_prices_of_its_listings(seed):
     chance, wines = random.Random(seed), [A, B, cast.wine("c").pk]

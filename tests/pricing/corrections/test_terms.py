@@ -89,6 +89,7 @@ def listed():
     return list(Wine.objects.filter(retired_at=None).exclude(pk__in=[A, B]).values_list("pk", "name"))
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("is_history_behind", [False, True])
 def test_they_become_offers_of_the_real_wine_with_their_history_and_alerts(is_history_behind):
     wines = [old_wine("In Bond", 115, 110), old_wine("Duty Paid", 140), old_wine("En Primeur", 78), old_wine("HT", 118)]
@@ -107,6 +108,7 @@ def test_they_become_offers_of_the_real_wine_with_their_history_and_alerts(is_hi
     assert offers(real.pk) == {"": 140, "in_bond": 105, "en_primeur": 78, "ex_vat": 118}
 
 
+@pytest.mark.expensive
 def test_without_a_real_wine_the_first_one_gets_its_name():
     first, _ = old_wine("In Bond", 110), old_wine("Duty Paid", 140)
     upgrade()

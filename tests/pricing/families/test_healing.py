@@ -55,6 +55,7 @@ def separate(title, *, from_title):
     family_corrections.separate(wine_ids=[wine_of(title).pk], from_id=wine_of(from_title).pk, now=timezone.now())
 
 
+@pytest.mark.expensive
 def test_a_third_shop_settles_a_doubt_about_prices_and_alerts_bottles_and_search_follow():
     sell_far_apart()
     ask(30, OLD, any_vintage=True)

@@ -33,7 +33,7 @@ def test_a_wine_has_one_row_with_its_vintages_and_the_lowest_price_of_a_bottle()
     assert "2 wines Château Lestage 2015, 2016, 2018 from $80.00 2018 · Shop b Abbaye" in page
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("lestage")
 def test_a_search_for_a_vintage_size_price_or_shop_shows_that_member():
     assert names(q="chateau lestage 2015") == [("Château Lestage", 2015, 750)]
@@ -99,7 +99,7 @@ def test_the_hourly_job_mends_a_rank_that_was_skipped():
     assert sorted(WineDocument.objects.values_list("pk", "rank")) == before
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("order", [BY_MATCH, BY_NAME, BY_PRICE])
 def test_no_wine_comes_twice_on_later_pages(monkeypatch, order):
     monkeypatch.setattr("pricing.search.pages.PAGE_SIZE", 2)

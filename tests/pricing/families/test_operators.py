@@ -23,6 +23,7 @@ def undo():
     services.undo(correction_id=Correction.objects.latest("pk").pk, now=timezone.now())
 
 
+@pytest.mark.expensive
 def test_an_alert_covers_and_names_another_shops_vintage():
     sell("a", {MINE: 468})
     alert = ask(450, MINE, any_vintage=True)
@@ -58,6 +59,7 @@ def test_later_imports_keep_a_join_and_bring_new_vintages_of_both_names():
     assert len(families()) == 1
 
 
+@pytest.mark.expensive
 def test_later_imports_keep_a_separation():
     sell("a", {MINE: 468})
     sell("b", {"Orvanne 2011": 344})
@@ -70,6 +72,7 @@ def test_later_imports_keep_a_separation():
     assert Alert.objects.get(pk=alert.pk).state == Alert.State.ARMED
 
 
+@pytest.mark.expensive
 def test_a_choice_that_changes_nothing_is_refused():
     sell("a", {MINE: 468, "Château d'Orvanne 2011": 344})
     both = [listing.wine_id for listing in Listing.objects.all()]
@@ -83,6 +86,7 @@ def test_a_choice_that_changes_nothing_is_refused():
     assert len(families()) == 1
 
 
+@pytest.mark.expensive
 def test_a_wine_that_is_renamed_joins_the_vintages_of_its_new_name():
     sell("a", {MINE: 468})
     sell("b", {OTHER: 344})

@@ -61,7 +61,7 @@ def put(feed, data):
     return answer.json()["id"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_its_columns(feed, merchant, client):
     put(feed, GOOD)
     assert emails_of_monitor(timezone.now()) == []
@@ -90,6 +90,7 @@ def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_i
     assert resolved.subject == f"Resolved: {email.subject}"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "reason", "remedy"),
@@ -140,7 +141,7 @@ def test_other_prices_end_the_alarm_only_if_the_merchant_never_depended_on_lists
     assert len(summaries(at(4))) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_regular_lists_are_missed_after_twice_their_longest_pause(merchant):
     for day in (0, 7):
         taken(merchant, GOOD, hours=24 * day)

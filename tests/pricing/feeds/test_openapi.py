@@ -45,7 +45,7 @@ def address(template: str) -> str:
     return template.replace("{merchant_id}", "mch_082").replace("{file_id}", "12")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_document_is_openapi_3_1() -> None:
     OpenAPIV31SpecValidator(build_document()).validate()
 

@@ -95,7 +95,7 @@ def test_grid_lines_are_round_and_leave_room_for_the_price_now() -> None:
     assert all(abs(line.y - drawn.now.y) >= LABEL_DISTANCE for line in drawn.grid)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @given(
     st.lists(st.decimals("0.01", "99999999.99", places=2), min_size=1, max_size=50),
     st.decimals("0.01", "1000", places=2),

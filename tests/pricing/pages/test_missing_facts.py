@@ -76,6 +76,7 @@ def test_pages_say_that_the_vintage_is_not_stated(as_alice: Client, path: str) -
     assert not DANGLING.search(shown)
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "path",

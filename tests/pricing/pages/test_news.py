@@ -84,7 +84,7 @@ def test_the_filter_shows_the_vintage_that_is_reduced_and_works_with_the_others(
     assert listed(stranger, "/wines?only=nonsense&q=gloria") == [4]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("max_count", [1_000, 2])
 def test_my_producers_come_first_on_pages_that_lose_no_wine(as_alice, monkeypatch, max_count):
     monkeypatch.setattr(pages, "PAGE_SIZE", 2)
@@ -197,7 +197,7 @@ def test_a_large_family_hides_no_other_news():
     assert news.list_news(limit=2, now=timezone.now()).reduced == ["wn_0", "wn_7"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("either_statement")
 def test_namesakes_do_not_hide_my_producer(as_alice, monkeypatch):
     monkeypatch.setattr(views, "CANDIDATES", 1)

@@ -44,7 +44,7 @@ def test_a_suggestion_has_the_producer_an_unusual_size_and_the_best_price():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("wines")
 def test_a_wine_stays_suggested_with_each_letter_of_its_name():
     title = "Raveneau Chablis Les Clos 2019"

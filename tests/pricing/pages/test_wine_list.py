@@ -194,7 +194,7 @@ def walked(client: Client, **asked: str) -> list[list[str]]:
     return pages
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     "asked",
@@ -235,7 +235,7 @@ def test_a_wine_that_comes_meanwhile_shifts_no_page(stranger: Client) -> None:
     assert [row.wine.pk for row in listed_in(stranger.get("/wines", {"after": first.after}))] == before
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_more_than_a_thousand_are_not_counted(stranger: Client) -> None:
     crus(1_001)

@@ -112,7 +112,7 @@ def test_the_table_holds_every_step_of_the_chart_newest_first(stranger: Client) 
     assert places == sorted(places)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_a_long_table_shows_the_latest_and_says_so(stranger: Client) -> None:
     for number in range(130):
@@ -294,7 +294,7 @@ def test_the_page_takes_a_fixed_number_of_queries(
         as_alice.get(MONTROSE)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("cellar")
 def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client) -> None:
     for number, fields in {

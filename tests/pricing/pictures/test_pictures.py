@@ -90,7 +90,7 @@ def test_an_unknown_picture_is_a_404_that_is_not_stored(db: None) -> None:
     assert Client().get(f"/pictures/{'0' * 32}-huge.webp").status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_same_file_of_two_merchants_is_stored_once(shop: Shop) -> None:
     offer(shop.shows("/a.jpg", bottle_photo()), of=wine("1"))
     offer(shop.shows("/b.jpg", bottle_photo()), of=wine("2"), at=merchant("083", "Merchant Y"))
@@ -107,7 +107,7 @@ def test_a_picture_is_fetched_once(shop: Shop) -> None:
     assert shop.paths == ["/bottle.jpg"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
@@ -136,7 +136,7 @@ def test_a_failure_is_recorded_and_tried_again_with_growing_pauses(
     assert (state().failures, state().error, state().picture_id is None) == (0, "", False)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_changed_url_is_fetched_at_once_and_the_old_picture_stays_until_then(shop: Shop) -> None:
     offer(shop.shows("/old.jpg", bottle_photo()))
     fetch_pictures()
@@ -150,7 +150,7 @@ def test_a_changed_url_is_fetched_at_once_and_the_old_picture_stays_until_then(s
     assert shop.paths == ["/old.jpg", "/missing.jpg", "/new.jpg"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_cheapest_merchants_picture_is_kept_while_it_is_offered(shop: Shop) -> None:
     cheap, dear = merchant("1", "Cheap"), merchant("2", "Dear")
     offer(shop.shows("/cheap.jpg", bottle_photo()), at=cheap, usd="10.00")
@@ -221,7 +221,7 @@ def move_last_run(*, hours: int) -> None:
     JobRun.objects.filter(pk=run.pk).update(scheduled_for=run.scheduled_for - timedelta(hours=hours))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_run_looks_at_a_part_of_the_wines_and_the_next_one_goes_on(
     shop: Shop, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -247,7 +247,7 @@ def test_a_wine_is_queued_once(shop: Shop) -> None:
     assert Delivery.objects.filter(subscription__name="picture-fetching").count() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_pictures_without_a_wine_are_deleted_after_a_while(shop: Shop, settings: Any) -> None:
     offer(shop.shows("/old.jpg", bottle_photo()))
     fetch_pictures()

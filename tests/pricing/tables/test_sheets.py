@@ -63,6 +63,7 @@ def test_far_cells_are_read_if_they_are_within_the_limits():
     assert [row.line for row in rows] == [2, 1_048_576]
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("make", "reason"),

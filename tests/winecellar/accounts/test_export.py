@@ -4,7 +4,6 @@ import base64
 import json
 import re
 from decimal import Decimal
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,6 +20,7 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from alerts.models import Decision
+from tests import ROOT
 from tests.helpers.cast import NOW, alert, merchant, person, wine, with_app
 from tests.helpers.cellars.cast import bottle, cellar, value
 from tests.helpers.cellars.exports import inventory
@@ -76,7 +76,7 @@ def test_every_table_with_a_key_to_a_person_is_exported_or_listed_as_not_persona
 
 def test_the_export_has_the_keys_of_the_released_version() -> None:
     """They are derived from the names of models and fields, so a rename would change them."""
-    released = json.loads((Path(__file__).parents[1] / "released/2be6da4/export_columns.json").read_text())
+    released = json.loads((ROOT / "tests/released/2be6da4/export_columns.json").read_text())
     models = {relation.name: relation.model for relation in exported_relations()}
     models |= {old_name: models[name] for old_name, name in exporting.OLD_NAMES.items()}
     for name, columns in released.items():

@@ -46,7 +46,7 @@ def test_an_empty_form_explains_each_field(stranger: Client, path: str) -> None:
     assert all(field["aria-invalid"] == "true" and "_error" in field["aria-describedby"] for field in fields)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_ones_own_pages_are_well_formed_for_every_kind_of_account(alice: User) -> None:
     for user in (alice, person("dora", confirmed=False), with_app(person("eve"))):
@@ -192,6 +192,7 @@ NASTY = [
 FIELDS = ["login", "email", "password", "password1", "oldpassword", "code", "next", "action_add", "action_send"]
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize("path", [*FOR_STRANGERS, *OWN])

@@ -93,6 +93,7 @@ def test_a_code_works_once(as_alice: Client, phone: Phone) -> None:
     assert not signed_in(again)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(("steps", "good"), [(-2, False), (-1, True), (0, True), (1, True), (2, False)])
 def test_a_phones_clock_may_be_half_a_minute_off(as_alice: Client, phone: Phone, steps: int, good: bool) -> None:

@@ -63,7 +63,7 @@ def import_as_any_table(client, content):
     return Bottle.objects.get(name=f"{RIESLING} Dry")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_importing_again_mends_names_and_colours_and_doubles_nothing(alice):
     misnamed = import_as_any_table(alice, MY_CELLAR)
     note("Slate", name=misnamed.name, producer="Hollin")

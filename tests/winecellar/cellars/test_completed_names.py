@@ -11,6 +11,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 NAPA = {"producer": "Hollin", "region": "Napa Valley", "country": "USA"}
 
 
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(
     ("column", "name", "mine", "other"),

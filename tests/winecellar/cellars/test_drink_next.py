@@ -64,7 +64,7 @@ def test_the_choice_changes_on_mondays_but_keeps_a_wine_whose_window_ends_soon(m
     assert {advised_after(days)[0] for days in (0, 7, 14, 21)} == {"Fading"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_page_shows_place_and_value_and_links_to_both_whole_lists(client: Client) -> None:
     def words(path: str) -> str:
         return Page(client.get(path).content.decode()).words
@@ -99,7 +99,7 @@ def test_spirits_get_no_colour_and_no_window(details: dict[str, Any]) -> None:
     assert (facts.colour, facts.drink_from, facts.drink_until) == ("", None, None)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_bottle_that_only_its_file_calls_a_spirit_is_never_advised_also_after_an_export() -> None:
     content = "Wine,Vintage,Type,Varietal,Region\nMorel Vieille,1979,Spirits,Pinot Noir,Burgundy\n"
     content += "Morel Volnay,1979,Red,Pinot Noir,Burgundy\n"

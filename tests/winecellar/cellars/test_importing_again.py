@@ -10,6 +10,7 @@ from django.db import transaction
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.helpers import soak
 from tests.helpers.cast import described, wine
 from tests.helpers.cellars.cast import SLOT, bottle, cellar
 from tests.helpers.cellars.exports import BOTTLES, INVENTORY, LIST, inventory, tabs
@@ -351,7 +352,7 @@ def count_bottles():
 
 
 @pytest.mark.slow
-@settings(max_examples=20, deadline=None)
+@settings(max_examples=soak.number(6, 60))
 @given(VERSIONS, st.booleans())
 def test_accepting_all_differences_makes_the_cellar_equal_to_the_file(versions, is_numbered):
     with transaction.atomic():

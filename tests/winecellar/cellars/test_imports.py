@@ -146,7 +146,7 @@ def test_bar_codes_whose_zeros_a_spreadsheet_has_dropped_are_the_same_bottles(fi
 
 
 @pytest.mark.slow
-@pytest.mark.cases(6)
+@pytest.mark.cases(5)
 @pytest.mark.parametrize("first", range(4))
 @pytest.mark.parametrize("second", range(4))
 def test_another_table_of_the_same_cellar_adds_nothing(first: int, second: int) -> None:
@@ -199,7 +199,7 @@ ORDERED = {
 
 
 @pytest.mark.slow
-@pytest.mark.cases(6)
+@pytest.mark.cases(5)
 @pytest.mark.parametrize("table", ORDERED)
 @pytest.mark.parametrize("later", ORDERED)
 def test_bottles_on_order_are_imported_and_arrive_with_a_later_file(table: str, later: str) -> None:

@@ -68,6 +68,7 @@ def test_following_next_gives_each_row_once_even_if_one_is_deleted(monkeypatch: 
     assert (first["totals"]["bottles"], second["next"]) == (4, None)
 
 
+@pytest.mark.expensive
 def test_more_bottles_take_no_more_queries() -> None:
     link, counts = create_link(browser("alice")), []
     for added in (1, 10):
@@ -127,6 +128,7 @@ ENDINGS: dict[str, Callable[[Client], object]] = {
 }
 
 
+@pytest.mark.cases(3)
 @pytest.mark.parametrize("ending", ENDINGS)
 def test_a_members_link_ends_and_the_owners_stays(ending: str) -> None:
     bottle(quantity=3)

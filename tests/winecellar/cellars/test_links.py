@@ -267,7 +267,7 @@ def test_a_namesake_from_another_country_is_not_linked() -> None:
     assert state(typed(country="Australia")) == (None, None)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_click_accepts_a_guess_for_all_rows_with_that_label(alice: Client) -> None:
     first, second, bobs = typed(MISSPELT), typed(MISSPELT, location="Attic"), typed(MISSPELT, owner="bob")
     montrose = appears()
@@ -285,7 +285,7 @@ def test_one_click_accepts_a_guess_for_all_rows_with_that_label(alice: Client) -
     assert first.linked_by == MatchedBy.PERSON
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_member_of_the_household_answers_too() -> None:
     montrose = appears()
     row = typed(MISSPELT)
@@ -338,7 +338,7 @@ def test_a_guess_that_was_not_selected_in_a_preview_stays_a_question() -> None:
     assert state(Bottle.objects.get()) == (None, montrose)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("word", ["yes", "no"])
 def test_importing_a_file_again_keeps_an_answer(alice: Client, word: str) -> None:
     montrose = appears()
@@ -453,7 +453,7 @@ def test_a_new_wine_reads_only_the_bottles_that_it_may_be() -> None:
     assert state(row) == (montrose, None)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_more_questions_take_no_more_queries(alice: Client) -> None:
     def count_queries(years: range) -> int:
         for year in years:

@@ -37,6 +37,7 @@ def rated(alice):
     rate("Anna", 100, 2019, by="bob")
 
 
+@pytest.mark.expensive
 @pytest.mark.usefixtures("rated")
 def test_bottles_have_my_last_rating_of_their_wine(alice):
     def rows(query):
@@ -52,6 +53,7 @@ def test_bottles_have_my_last_rating_of_their_wine(alice):
     assert [row.name for row in alice.get("/cellar/move?rating=85").context["rows"]] == ["Cara", "Dora"]
 
 
+@pytest.mark.expensive
 def test_each_row_has_the_rating_of_its_wines_page_in_a_cellar_of_namesakes(alice, monkeypatch):
     chance = random.Random(1)
     wines = [wine(str(number), name=f"Listed {number}") for number in range(8)]
@@ -126,6 +128,7 @@ def test_each_entry_of_the_diary_has_its_own_rating(alice):
     assert points("rating=none") == [None]
 
 
+@pytest.mark.expensive
 def test_each_part_of_the_breakdown_opens_exactly_its_bottles(alice):
     for number in range(9):
         aspects = {"region": f"Hill & Dale {number}", "vintage": 2000 + number, "size_ml": 500 + 250 * number}

@@ -128,7 +128,7 @@ def export(name: str = "alice") -> bytes:
     return "".join(export_cellar(cellar_of(name))).encode()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_notes_are_previewed_imported_and_undone_on_the_pages(db: None) -> None:
     alice = pages.browser("alice")
     content = vivino({"Your review": "Brambles"}, {**OTHER_SCAN, "Your rating": ""})
@@ -198,7 +198,7 @@ def test_a_note_joins_no_entry_with_another_rating_or_author(db: None) -> None:
     assert diary() == [(True, 70, "With Anna"), (False, 93, "Superb & long"), (False, 93, "Superb & long")]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("notes_first", [True, False])
 def test_undoing_the_bottles_keeps_the_notes_that_joined_them(db: None, notes_first: bool) -> None:
     files = [tabs(NOTES, {}), DRUNK]
@@ -272,7 +272,7 @@ def verdicts(name: str = "alice") -> list[str]:
     return [entry.verdict for entry in cellar(name).entries.order_by("on")]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("files", [(DRUNK, LIKES), (LIKES, DRUNK)], ids=["bottle first", "notes first"])
 def test_likes_and_flaws_are_kept_shown_and_exported(db: None, files: tuple[bytes, bytes]) -> None:
     for content in files * 2:
@@ -283,7 +283,7 @@ def test_likes_and_flaws_are_kept_shown_and_exported(db: None, files: tuple[byte
     assert "93/100 · Liked" in page
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_notes_that_were_imported_without_their_likes_get_them_from_the_same_file(db: None) -> None:
     bring(LIKES)
     Consumption.objects.update(liked=None, is_flawed=False)

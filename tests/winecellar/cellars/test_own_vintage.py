@@ -44,6 +44,7 @@ def stored(of, **fields):
     return bottle(of, matched_version=keys.VERSION, **fields)
 
 
+@pytest.mark.expensive
 def test_i_choose_a_wine_and_then_a_year(alice):
     appears()
     older, magnum = appears("1", vintage=2010), appears("2", vintage=2010, size_ml=1500)
@@ -130,6 +131,7 @@ def test_stored_bottles_of_another_year_get_one_question(alice, word):
     assert (state(row), bool(row.family_id), count_questions(cellar())) == ((None, None), word == "yes", 0)
 
 
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("year", "worth"), [(1986, 20), (2010, 300)])
 def test_the_correction_is_no_move_of_the_market(year, worth):

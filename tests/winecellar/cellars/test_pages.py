@@ -116,7 +116,7 @@ def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Cl
     assert "Anon 4 bottles" in get(alice, "/cellar?show=unvalued").words
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("full")
 def test_drink_next_says_where_a_bottle_is_and_two_taps_take_it_out(alice: Client) -> None:
     page = get(alice, "/cellar/drink-next")
@@ -239,6 +239,7 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     assert "From Anna" in of_wine
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @pytest.mark.usefixtures("full")
 @pytest.mark.parametrize(
@@ -318,7 +319,7 @@ def test_only_a_currency_with_a_rate_can_be_chosen(alice: Client) -> None:
     assert cellar().currency == "USD"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_page_has_all_settings_and_its_currency_is_the_cellars(alice: Client) -> None:
     for path in ("/cellar/settings", "/account/notifications"):
         page = alice.get(path).text
@@ -436,6 +437,7 @@ def test_a_bottle_may_have_any_size(alice: Client, typed: str, size_ml: int) -> 
     assert Bottle.objects.get().size_ml == size_ml
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("size_ml", "shown"), [(620, "62 cl"), (187, "187 ml"), (375, "37.5 cl"), (1500, "1.5 l")])
 def test_a_wine_that_is_added_keeps_its_bottle_size(alice: Client, size_ml: int, shown: str) -> None:
@@ -514,7 +516,7 @@ def test_a_wines_page_shows_its_value_with_source_and_date(alice: Client, full: 
 # --- What I drank ----------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     alice: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -536,7 +538,7 @@ def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     )
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_diary_has_all_entries_by_date_and_finished_wines_can_be_bought_again(alice: Client) -> None:
     offer = Offer(merchant=merchant(), wine=wine(), price_usd=Decimal("110.00"), event_id="evt_1")
     offer.occurred_at = offer.seen_at = timezone.now()
@@ -577,7 +579,7 @@ def test_a_wrong_entry_opens_no_bottle(alice: Client, field: str, value: str, wo
     assert not Consumption.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_entry_is_edited_or_put_back_by_its_owner(alice: Client) -> None:
     one = bottle()
     post(alice, f"/cellar/bottles/{one.pk}/open", on="2024-01-01", rating="80")
@@ -594,7 +596,7 @@ def test_an_entry_is_edited_or_put_back_by_its_owner(alice: Client) -> None:
     assert "The bottles are back in your cellar." in post(alice, f"/cellar/consumed/{entry.pk}/undo").words
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
     def count() -> int:
         with CaptureQueriesContext(connection) as queries:
@@ -609,7 +611,7 @@ def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
     assert count() == few
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_matched_wine_can_be_corrected(alice: Client) -> None:
     wine(), wine("2", name="Bandol")
     search_index.rebuild()
@@ -697,7 +699,7 @@ def test_the_preview_is_truthful_when_every_row_fails(alice: Client) -> None:
     assert "2 The quantity “some” is not a whole number." in words
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_preview_names_each_column_and_its_owner_can_change_them(alice: Client) -> None:
     page = upload(alice, b"Wine,Have,Glass,Price\nMusar,4,Zalto,30\n")
     assert page.table("Your column") == [
@@ -737,7 +739,7 @@ def test_a_table_without_a_known_column_for_the_wine_leads_to_choosing_one(alice
     assert "We couldn’t tell which column has the wines." in upload(alice, b"What,Qty\nMusar,4\n").words
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_differences_are_accepted_one_by_one_and_those_beyond_the_page_together(
     alice: Client, monkeypatch: Any
 ) -> None:
@@ -751,7 +753,7 @@ def test_differences_are_accepted_one_by_one_and_those_beyond_the_page_together(
     assert list(Bottle.objects.values_list("name", "quantity")) == [("Krug", 3), ("Musar", 2), ("Rayas", 2)]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_short_name_gets_suggestions_and_an_unknown_wine_is_still_a_bottle(alice: Client) -> None:
     wine("1", name="Château Lafite Rothschild", producer="Château Lafite Rothschild")
     wine("2", name="Carruades de Lafite", producer="Château Lafite Rothschild")
@@ -766,7 +768,7 @@ def test_a_short_name_gets_suggestions_and_an_unknown_wine_is_still_a_bottle(ali
     assert Wine.objects.count() == 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_wish_list_becomes_alerts_once_and_only_if_its_owner_wants_them(alice: Client) -> None:
     wine(), wine("2", name="Ch. Talbot", producer="Château Talbot")
     content = "Wine,Vintage,Target price\nChâteau Montrose,2016,$120\nChâteau Talbot,2016,\nRayas,2010,$500\n".encode()
@@ -782,7 +784,7 @@ def test_a_wish_list_becomes_alerts_once_and_only_if_its_owner_wants_them(alice:
     assert not Bottle.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_file_that_is_no_longer_kept_leads_to_a_new_upload(alice: Client) -> None:
     """Another one replaced it in a second tab, or it lay there for more than a day."""
     upload(alice, inventory("1"))

@@ -102,6 +102,7 @@ def test_port_in_use_is_reported_with_a_free_one(folder):
     assert_all_ended(folder)
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("wrong", [["--port", "0"], ["--port", "70000"], ["--seconds", "-3"], ["--rate", "0"]])
 def test_invalid_options_are_refused_before_anything_starts(folder, wrong):
     demo = start(folder, *wrong)
@@ -167,6 +168,7 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(folder, of_anoth
     assert_all_ended(folder)
 
 
+@pytest.mark.expensive
 @pytest.mark.processes
 @pytest.mark.parametrize(
     ("number", "after", "code"),

@@ -44,6 +44,7 @@ def rows():
     return {model: list(model.objects.order_by("pk").values()) for model in TABLES}
 
 
+@pytest.mark.expensive
 def test_loads_the_whole_catalogue(loaded):
     assert Wine.objects.count() == loaded.wines == len(catalogue.wines())
     assert Merchant.objects.count() == loaded.merchants == 5
@@ -97,6 +98,7 @@ def test_loading_twice_changes_nothing(loaded):
     assert rows() == before
 
 
+@pytest.mark.expensive
 def test_history_ends_with_the_current_price_and_each_price_has_its_own_event(loaded):
     for offer in (*Offer.objects.all(), *SpecialOffer.objects.all()):
         series = PriceHistory.objects.filter(wine_id=offer.wine_id, merchant_id=offer.merchant_id, terms=offer.terms)

@@ -52,7 +52,7 @@ def site(tmp_path):
         process.stop(may_wait=lambda: False)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_site_ends_with_all_programs_in_a_session_of_its_own(site):
     pids = start(site)
     assert os.getsid(pids[0]) == pids[0] != os.getsid(0)  # so Ctrl-C does not reach it
@@ -68,7 +68,7 @@ def test_a_program_that_ignores_sigterm_is_killed_when_the_demo_may_not_wait(sit
     assert not any(map(is_alive, pids))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_site_that_exits_is_reported_with_the_end_of_its_log(site):
     site.start("tests.helpers.demo.small_site", "broken", environment={})
     site._process.wait(SECONDS)

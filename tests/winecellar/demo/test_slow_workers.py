@@ -88,7 +88,7 @@ def _no_cooldown(settings):
     settings.ALERT_COOLDOWN = timedelta(0)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("steps", "sent_prices"),
     [
@@ -167,7 +167,7 @@ def test_a_shared_email_names_the_first_alert_that_is_still_met():
     assert [email.alert_id for email in scenario.emails()] == [scenario.before.alerts[1].id]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     "steps",
     [
@@ -198,7 +198,7 @@ def test_the_snapshot_ignores_withdrawn_notifications():
     assert queries.take_snapshot().alerts[0].known_price == 95
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("seed", range(3))
 def test_any_order_of_prices_matching_and_sending_passes(seed):
     prices = [

@@ -10,7 +10,7 @@ from tests.winecellar.demo.test_slow_workers import Scenario
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_return_is_no_news_but_a_drop_and_a_new_shop_are(settings):
     settings.ALERT_COOLDOWN = timedelta(0)
     scenario = Scenario("100")

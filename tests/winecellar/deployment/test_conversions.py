@@ -23,7 +23,7 @@ def test_the_doctor_has_no_complaint() -> None:
     assert check_schedule() == before
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_admin_lists_it_as_done(admin_client: Client) -> None:
     with_app(User.objects.get(is_superuser=True))
     assert "the job is done" not in admin_client.get("/admin/jobs/scheduledjob/").content.decode()

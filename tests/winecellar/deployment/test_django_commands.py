@@ -40,14 +40,14 @@ def run_test_command(folder: Path, *labels: str) -> subprocess.CompletedProcess[
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_test_command_needs_no_tests_folder_and_starts_no_postgres(tmp_path):
     done = run_test_command(tmp_path)
     assert (done.returncode, done.stderr) == (1, f"CommandError: {USE_MAKE_TEST}\n")
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_test_command_still_runs_the_tests_of_a_sites_own_app(tmp_path):
     own = "import unittest\nclass Own(unittest.TestCase):\n    def test_it(self): self.fail('own')\n"
     (tmp_path / "own_tests.py").write_text(own)
@@ -136,11 +136,11 @@ def real_runserver(log: Path, *options: str, **variables: str) -> Iterator[Calla
 @pytest.mark.parametrize(
     ("variables", "has_link"),
     [
-        ({}, True),
-        (PRODUCTION, False),
+        pytest.param({}, True, marks=pytest.mark.expensive),  # a quick test follows that link
+        pytest.param(PRODUCTION, False, marks=pytest.mark.expensive),
         ({**PRODUCTION, "SITE_URL": "http://localhost:8000", "ALLOWED_HOSTS": "localhost"}, False),
         ({"SITE_URL": "http://cellar.example"}, False),
-        ({"STAFF_NEED_SECOND_FACTOR": "true"}, False),
+        pytest.param({"STAFF_NEED_SECOND_FACTOR": "true"}, False, marks=pytest.mark.expensive),
     ],
     ids=["development", "production", "production on localhost", "public name", "second factor wanted"],
 )
@@ -151,7 +151,7 @@ def test_runserver_prints_a_link_only_on_a_local_site(tmp_path, variables, has_l
         assert ("/setup" in (tmp_path / "log").read_text()) == has_link
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.processes
 def test_runserver_outlives_a_mistake_in_the_code(tmp_path):
     module = tmp_path / "own_settings.py"
@@ -172,7 +172,7 @@ def test_runserver_outlives_a_mistake_in_the_code(tmp_path):
         wait_for("The corrected code runs.")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_runserver_says_in_one_line_that_the_database_does_not_answer():
     command = [sys.executable, "manage.py", "runserver", "127.0.0.1:0"]
     environment = {**os.environ, "DATABASE_URL": NO_DATABASE}
@@ -182,7 +182,7 @@ def test_runserver_says_in_one_line_that_the_database_does_not_answer():
     assert done.returncode == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_sendtestemail_says_where_the_email_is_or_why_it_failed(transactional_db):
     database = databases.url(connection.settings_dict["NAME"])
     command = ("manage.py", "sendtestemail", "vera@winecellar.example")

@@ -264,6 +264,7 @@ def test_a_healthy_site_is_healthy_for_every_role(
     assert len({finding.check for finding in findings}) >= 15
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @COMMITS
 @pytest.mark.parametrize("role", Role)

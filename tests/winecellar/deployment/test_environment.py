@@ -296,7 +296,7 @@ def test_in_production_nothing_starts_without_a_secret_key_or_in_an_unknown_envi
     assert [line.partition(":")[0] for line in lines] == ["WINECELLAR_ENV", "SECRET_KEY"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_image_build_collects_static_files_without_secrets(tmp_path: Path) -> None:
     variables = {**os.environ, **PRODUCTION, "STATIC_ROOT": str(tmp_path)}
     del variables["SECRET_KEY"]

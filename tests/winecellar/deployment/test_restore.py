@@ -161,6 +161,7 @@ def test_a_restore_that_fails_half_way_leaves_the_site_as_it_was(site: Site, dam
     assert bool(list(site.backups.glob("before-restore-*"))) == has_changed_data
 
 
+@pytest.mark.expensive
 def test_the_safety_copy_stays_if_a_restore_loses_its_connection(site: Site) -> None:
     site.back_up()
     site.ask(
@@ -174,6 +175,7 @@ def test_the_safety_copy_stays_if_a_restore_loses_its_connection(site: Site) -> 
     assert list(site.backups.glob("before-restore-*"))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.soak
 @pytest.mark.parametrize("state", ["empty", "without a schema", "damaged"])
 def test_an_empty_or_damaged_database_does_not_block_a_restore(site: Site, state: str) -> None:
@@ -189,7 +191,10 @@ def test_an_empty_or_damaged_database_does_not_block_a_restore(site: Site, state
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize(
+    "release",  # tests/released/ migrates each of them in CI
+    [RELEASES[0], *(pytest.param(each, marks=pytest.mark.expensive) for each in RELEASES[1:-1]), RELEASES[-1]],
+)
 def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, tmp_path: Path) -> None:
     site.make_roles()
     before = site.ask(OBJECTS)
@@ -218,6 +223,7 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
     assert [name for name, _, granted in after if rights.get(name, granted) != granted] == []
 
 
+@pytest.mark.expensive
 @pytest.mark.soak
 def test_the_check_restores_into_a_temporary_database_and_says_what_to_grant(site: Site) -> None:
     site.make_roles()

@@ -173,11 +173,16 @@ def answers(port: int) -> bool:
     return True
 
 
+@pytest.fixture(scope="module")
+def old_code(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Is unpacked once, so that Python compiles it once."""
+    return unpack_previous_release(tmp_path_factory.mktemp("rolling"))
+
+
 @pytest.fixture
-def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
+def releases(url: str, old_code: Path, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
     """The previous release and this version, on the dump of the previous release."""
     dumps.restore(PREVIOUS_RELEASE, url)
-    old_code = unpack_previous_release(tmp_path)
     with dumps.at_its_time(url) as clock:
         both = Release(old_code, url, tmp_path, clock), Release(ROOT, url, tmp_path, clock)
         yield both

@@ -33,7 +33,7 @@ def test_an_address_is_taken_once_whatever_its_spelling(charlie: Client) -> None
     assert User.objects.count() == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_people_are_listed_found_changed_and_given_a_password(charlie: Client) -> None:
     alert()
     person = User.objects.get(name="Alice")

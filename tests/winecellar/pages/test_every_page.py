@@ -77,6 +77,7 @@ def test_a_strangers_page_is_well_formed(stranger: Client, path: str) -> None:
     assert page_of(stranger.get(path)).faults == []
 
 
+@pytest.mark.cases(6)
 @pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 @pytest.mark.parametrize("path", [*FOR_ALL[:-2], *WITH_TARGETS, "/alerts"])
@@ -85,7 +86,7 @@ def test_the_page_of_a_user_with_an_alert_is_well_formed(as_alice: Client, path:
     assert page_of(as_alice.get(path)).faults == []
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.usefixtures("cellar")
 def test_the_page_of_an_alert_is_well_formed_in_every_state(as_alice: Client) -> None:
     for one in alert_in_every_state():

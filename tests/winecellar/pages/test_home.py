@@ -144,7 +144,7 @@ def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_a
     assert words(as_alice).count("30% less") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 @pytest.mark.parametrize(("days_away", "heading", "percents"), [(1, "this week", ["10"]), (12, "since", ["30", "10"])])
 def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
@@ -202,7 +202,7 @@ def test_a_new_site_shows_its_wines_and_claims_no_usual_price(as_alice: Client) 
         assert "usually" not in seen
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_a_site_without_drops_shows_wines_with_or_without_prices(as_alice: Client) -> None:
     assert "There are no wines yet." in words(Client())

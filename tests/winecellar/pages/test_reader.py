@@ -189,7 +189,7 @@ def history(client: Client, path: str) -> str:
     return words(client, path).partition("History")[2]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_times_are_in_the_readers_time_zone(as_alice: Client) -> None:
     price_alert = alert("150")
     price_alert.decisions.create(

@@ -104,7 +104,6 @@ def test_a_paid_purchase_keeps_the_address_until_the_merchant_has_it(provider: P
 
 
 @pytest.mark.slow
-@pytest.mark.cases(5)
 @pytest.mark.parametrize("state", list(PurchaseState))
 def test_no_state_leaves_a_buyer_charged_without_an_address(provider: PaymentServer, state: PurchaseState) -> None:
     user = buyer(provider)

@@ -133,6 +133,7 @@ def reconcile() -> None:
     work(waits=True)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("lost", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refused_reversal_is_tried_anew_each_hour_and_made_once(provider: PaymentServer, lost: str) -> None:

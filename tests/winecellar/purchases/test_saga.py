@@ -85,7 +85,6 @@ def test_a_declined_card_releases_the_bottles_and_the_buyer_is_told_why(provider
 
 
 @pytest.mark.slow
-@pytest.mark.cases(4)
 @pytest.mark.parametrize(
     "lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "503:1", "429:1"]
 )
@@ -227,6 +226,7 @@ def test_a_late_charge_is_sold_if_bottles_are_left_and_refunded_otherwise(
     check_books(provider, bottles={item.pk: 2})
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "pending"])
 def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer, lost: str, settings: Any) -> None:
@@ -311,7 +311,7 @@ def test_a_payment_that_is_unclear_for_a_day_waits_for_an_operator(provider: Pay
     check_books(provider, bottles={item.pk: 1})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_circuit_breaker_spares_an_unavailable_provider_and_no_purchase_is_lost(
     provider: PaymentServer, settings: Any
 ) -> None:

@@ -187,6 +187,7 @@ ENDINGS = {
 }
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @pytest.mark.parametrize(("left", "free_afterwards"), [("4", 1), ("", 0), ("9", 6)])
 @pytest.mark.parametrize("ending", ENDINGS.values(), ids=ENDINGS)

@@ -18,6 +18,7 @@ from winecellar.embedded_postgres import ROOT
 pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
+@pytest.mark.expensive
 def test_a_replica_that_has_lost_its_primary_is_named(replica: Standby) -> None:
     assert [finding.level for finding in check_replicas()] == ["ok"]
     try:

@@ -133,6 +133,7 @@ def paused(replica: Standby) -> Iterator[Standby]:
     replica.ask("SELECT pg_wal_replay_resume()")
 
 
+@pytest.mark.expensive
 def test_a_stalled_replica_is_skipped_once_it_is_stale(
     paused: Standby, stranger: Client, look: Look, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -59,6 +59,7 @@ def test_no_retry_is_lost(lagging):
     assert (Redrive.objects.count(), Redrive.objects.using(ALIAS).count()) == (8, 0)
 
 
+@pytest.mark.expensive
 def test_migrate_adds_a_queue(lagging, settings):
     settings.TASKS = examples.TASKS
     manage("migrate")
@@ -70,6 +71,7 @@ def test_a_pause_shows_at_once(lagging):
     assert ["tasks-default", "paused"] in [line.split()[:2] for line in lines]
 
 
+@pytest.mark.expensive
 def test_a_new_worker_runs_tasks_while_the_replica_is_down(lagging):
     lagging.stop("immediate")
     examples.write.enqueue("second")

@@ -79,6 +79,7 @@ def test_erasure_removes_the_addresses_and_names_of_private_bottles(site):
     assert columns_with_marker() == set()
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("is_trusted_first", [True, False])
 @pytest.mark.usefixtures("_personal_links_are_published")
 def test_erasure_removes_the_address_of_a_public_listing(site, is_trusted_first):
@@ -158,6 +159,7 @@ def test_a_page_that_an_operator_has_removed_stays_blocked_without_its_parameter
     follow_page(signed_in("bob"), plain_url)
 
 
+@pytest.mark.expensive
 def test_a_page_that_is_deleted_while_it_is_read_leaves_no_dead_letter(site, monkeypatch):
     follow_page(signed_in(), personal_link(site))
     read_product = checks.read_product

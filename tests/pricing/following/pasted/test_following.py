@@ -56,7 +56,7 @@ def run_job(name):
     call_command("run_job", name)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("refusals", "text"), [(1, "$154.00"), (2, "The site is busy")])
 def test_a_page_is_asked_for_once_more_after_a_short_refusal(client, open_shop, refusals, text):
     shop = open_shop("pages", count=0, script=f"429:60*{refusals}")
@@ -95,7 +95,7 @@ def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
     assert "$119.00" in email
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_without_a_target_the_alert_is_for_arrivals_and_drops(client, site):
     follow_page(client, show(site, offer(), path="/a"))
     follow_page(client, show(site, offer(None, availability="SoldOut", priceCurrency="USD")))
@@ -105,7 +105,7 @@ def test_without_a_target_the_alert_is_for_arrivals_and_drops(client, site):
     assert "newly in stock" in email
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("is_public", [False, True])
 def test_the_alert_for_a_sold_out_page_promises_a_daily_check(client, site, is_public):
     alert_page = follow_page(client, show(site, offer(None, availability="SoldOut"))).request["PATH_INFO"]
@@ -122,6 +122,7 @@ def test_a_page_that_is_too_long_is_called_too_large(client, site, monkeypatch):
     assert labels.PAGE_TOO_COMPLEX in text_of(client.get(paste(client, show(site, offer()))))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("price", [None, "154"])
 def test_a_sold_out_bottle_of_a_trusted_shop_is_reported_when_it_arrives(client, site, price):
@@ -216,6 +217,7 @@ GOINGS = {
 }
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("going", GOINGS)
 def test_a_missing_bottle_is_sold_out_and_its_page_is_still_read(client, site, settings, going):
@@ -278,7 +280,7 @@ def test_an_error_of_ours_ends_no_offer(client, site, monkeypatch, settings):
     assert ("our side" in PriceSource.objects.get().error, in_stock()) == (True, [154])
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_page_that_cannot_be_read_is_a_message(client, site, settings):
     with other_site() as other:
         settings.ALLOWED_PRIVATE_SERVERS += [other.host]
@@ -351,7 +353,7 @@ def test_an_address_in_the_search_box_leads_to_the_form():
     assert "/sign-in?next=" in Client().get(answer["Location"])["Location"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_page_of_a_shop_that_we_follow_is_known(client, open_shop):
     cast.wine()
     shop = open_shop(count=0)

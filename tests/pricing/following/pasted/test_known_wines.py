@@ -30,6 +30,7 @@ def for_all_shops():
     return Alert.objects.get(wine="wn_4417")
 
 
+@pytest.mark.expensive
 def test_she_sees_one_alert_with_the_lower_price_whichever_is_met(alice, site):
     [card] = cards(alice)
     assert "$154.00" in card
@@ -51,11 +52,13 @@ def test_only_she_sees_her_price_on_the_wines_page(alice):
         assert "$154" not in text_of(other.get("/wines/wn_4417"))
 
 
+@pytest.mark.expensive
 def test_a_change_is_for_the_page_too(alice):
     alice.post(reverse("alert-edit", args=[for_all_shops().pk]), {"kind": "threshold", "target": "160"})
     assert (len(cards(alice)), readers(next_day())) == (1, ["alice"])
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("act", "undo"), [("alert-pause", "alert-resume"), ("alert-delete", "alert-restore")])
 def test_pausing_and_deleting_are_for_the_page_too(alice, site, act, undo):
     alice.post(reverse(act, args=[for_all_shops().pk]))
@@ -65,18 +68,21 @@ def test_pausing_and_deleting_are_for_the_page_too(alice, site, act, undo):
     assert (readers(next_day()), len(cards(alice))) == (["alice"], 1)
 
 
+@pytest.mark.expensive
 def test_an_alert_with_another_target_stays_apart(alice):
     other = cast.alert("100")
     alice.post(reverse("alert-delete", args=[other.pk]))
     assert Alert.live.count() == 2
 
 
+@pytest.mark.expensive
 def test_the_wines_page_shows_her_alert_once_also_if_it_is_only_for_the_page(alice):
     assert text_of(alice.get("/wines/wn_4417")).count("$140.00 or less") == 1
     for_all_shops().delete()
     assert "For the page that you added" in text_of(alice.get("/wines/wn_4417"))
 
 
+@pytest.mark.expensive
 def test_without_a_price_she_has_one_alert_for_drops_on_the_page_and_elsewhere(site):
     cast.price("189.00")
     client = signed_in()

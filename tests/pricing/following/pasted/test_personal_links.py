@@ -100,6 +100,7 @@ def assert_nothing_is_public():
     assert (Listing.objects.count(), RawBody.objects.filter(source="page").count()) == (0, 0)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @with_database
 @pytest.mark.parametrize("path", ["/montrose?token=SECRET", "/SECRET/montrose"])

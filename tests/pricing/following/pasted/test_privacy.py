@@ -174,6 +174,7 @@ def test_an_alert_follows_its_public_listing_to_another_wine(site):
     assert Offer.objects.get().wine_id == to
 
 
+@pytest.mark.expensive
 def test_an_operator_follows_a_requested_shop_and_its_list_takes_over(open_shop, client):
     shop = open_shop(count=2)
     follow_page(signed_in(), shop.page_of(shop.bottles[0]), target="15")

@@ -193,6 +193,7 @@ def test_texts_and_links_can_always_be_stored():
     assert (found.name, found.selected.image_url, found.selected.url, found.selected.sku) == (NAME, "", "", "")
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "bomb",

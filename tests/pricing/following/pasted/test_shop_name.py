@@ -53,7 +53,7 @@ def test_a_shops_own_label_keeps_its_name():
 
 
 @with_database
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_followed_shops_listing_reaches_its_wine_with_its_alerts(site, monkeypatch):
     monkeypatch.setattr(visits, "read_product", extract_product)
     cast.price("189.00")
@@ -78,7 +78,7 @@ def test_a_followed_shops_listing_reaches_its_wine_with_its_alerts(site, monkeyp
 
 
 @with_database
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("is_trusted", [False, True])
 def test_a_pasted_bottle_is_renamed_and_still_found(site, is_trusted):
     cast.price("189.00")

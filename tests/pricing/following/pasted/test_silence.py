@@ -19,6 +19,7 @@ from tests.pricing.following.sources.test_sitemaps import sell, stock
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("jobs", "subject"),
     [
@@ -43,6 +44,7 @@ def test_an_unreadable_page_gives_one_email(site, settings, jobs, subject):
     assert subject in sent
 
 
+@pytest.mark.expensive
 def test_an_alert_names_a_product_whose_price_we_cannot_read(site):
     address = stock(site, 2)
     sell(site, 2, price="")
@@ -53,6 +55,7 @@ def test_an_alert_names_a_product_whose_price_we_cannot_read(site):
     assert labels.NO_PRICE in shown
 
 
+@pytest.mark.expensive
 def test_a_pasted_bottle_and_the_same_wine_at_other_shops_are_one_alert(site):
     follow_page(signed_in(), show(site, offer()), target="120")
     market.sell("US", 150)

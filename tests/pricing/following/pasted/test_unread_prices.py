@@ -66,6 +66,7 @@ def at(price, **more):
     return page(product(offer(price, **more)))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("way", ["shop", "private", "public"])
 def test_the_offer_lapses_and_returns_without_an_email_and_a_drop_after_it_is_emailed(site, way):
     bottle = Bottle(site, way)
@@ -82,6 +83,7 @@ def test_the_offer_lapses_and_returns_without_an_email_and_a_drop_after_it_is_em
     assert "stock" not in subject
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("way", ["shop", "private", "public"])
 def test_a_bottle_still_sells_out_during_a_lapse_and_its_return_is_emailed(site, way):
     bottle = Bottle(site, way)

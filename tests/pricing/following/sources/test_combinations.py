@@ -199,7 +199,7 @@ def by_size():
     return dict(AnyOffer.objects.filter(withdrawn_at=None).values_list("wine__size_ml", "native_price"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 def test_each_combination_takes_one_request_which_the_pace_counts(site):
     source = follow_wine(site, GRID)
@@ -226,7 +226,7 @@ def test_a_combination_that_we_cannot_or_may_not_read_lapses_alone(site):
     assert (by_size(), site.paths) == ({750: 48}, ["/sitemap.xml", PATH])
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 def test_a_long_crawl_delay_is_kept_between_combinations_and_none_is_read_twice(site):
     source = follow_wine(site)

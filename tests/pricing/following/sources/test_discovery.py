@@ -94,7 +94,7 @@ def test_a_stopped_shop_that_is_added_again_may_have_another_system(site):
     assert (new.kind, new.merchant, quoted()) == ("shopify", old.merchant, {"wn_1": "30.00 GBP"})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_feeds_on_one_host_are_separate_shops_unless_they_have_the_same_links(site):
     def feed(path, shop):
         return site.shows(path, f"id,name,price,link\n1,Cuvée 1 2019,20.00 EUR,{site.url(shop)}/1\n".encode())
@@ -109,7 +109,7 @@ def test_an_international_address_is_stored_in_ascii():
     assert services.read_address("müller.example/rosé") == "https://xn--mller-kva.example/ros%C3%A9"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_shop_is_read_early_only_while_one_of_its_wines_has_an_alert(site):
     shelf(2)
     source = follow(market(site, "", "20.00", "USD"))
@@ -128,7 +128,7 @@ def test_a_shop_is_read_early_only_while_one_of_its_wines_has_an_alert(site):
     assert quoted() == {"wn_1": "18.00 USD"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_search_has_its_shop_read_early_but_later_than_an_alert_for_a_wine(site):
     def read_if_early_since(delay):
         run_pending()

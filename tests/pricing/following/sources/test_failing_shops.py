@@ -25,6 +25,7 @@ def count_lapsed():
     return AnyOffer.objects.filter(withdrawn_at=F("lapsed_at")).count()
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(("script", "minutes"), [("reset*9", 2), ("500*9", 60)])
 def test_only_a_failed_connection_is_retried_within_minutes(open_shop, script, minutes):
     shop = open_shop(count=1)

@@ -45,6 +45,7 @@ def new_prices() -> list[str]:
     return [str(each["body"]["new_price_usd"]) for each in published() if each["type"] == "wine.price_changed"]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "path", "kind"),
@@ -83,6 +84,7 @@ WINE_SEARCHER = """<wine-searcher-datafeed><product-list><row><name>Cuvée 1</na
 PRICE_TABLE = [["name", "vintage", "size", "price", "currency"], ["Cuvée 1", "2019", "75cl", "20.00", "USD"]]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
@@ -104,7 +106,7 @@ def test_a_feed_in_any_format_of_price_lists_is_followed(open_shop: OpenShop, se
     feed.close()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: OpenShop, settings: Any) -> None:
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
@@ -115,7 +117,7 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
     feed.close()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_address_without_a_price_list_says_what_we_can_read(open_shop: OpenShop) -> None:
     shop = open_shop("pages", count=0)
     source = preview(shop)
@@ -183,7 +185,7 @@ def two_per_page(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(f"{LISTS}.woocommerce.price_list.WOOCOMMERCE_PAGE", 2)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("system", "unchanged"), [("shopify", ["1", "3", "4"]), ("woocommerce", ["1", "3"])])
 def test_a_shop_sends_only_the_pages_that_have_changed(
     open_shop: OpenShop, two_per_page: None, system: str, unchanged: list[str]
@@ -199,7 +201,7 @@ def test_a_shop_sends_only_the_pages_that_have_changed(
     assert prices() == {**dict.fromkeys(("wn_1", "wn_2", "wn_4", "wn_5"), "20.00"), "wn_3": "18.00"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("system", ["shopify", "woocommerce"])
 def test_a_page_after_unchanged_ones_is_added_and_removed(open_shop: OpenShop, two_per_page: None, system: str) -> None:
     shelf(7)
@@ -364,7 +366,7 @@ def test_offers_end_when_robots_txt_forbids_us_for_days_but_not_after_an_odd_ans
     assert len(prices()) == 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_shop_that_moved_is_followed_at_its_new_address(open_shop: OpenShop) -> None:
     shelf(3)
     shop = open_shop()

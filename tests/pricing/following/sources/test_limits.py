@@ -95,6 +95,7 @@ def _wines(monkeypatch):
     shelf(3)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("shop", [shopify, shopify_without_cookies, woocommerce, sitemap])
 @pytest.mark.parametrize("status", [429, 503])
@@ -135,6 +136,7 @@ def test_a_check_waits_in_the_queue_as_long_as_the_shop_asks(site, retry_after, 
     assert before + wait <= timezone.now() + waits_for() <= timezone.now() + wait + timedelta(seconds=2)
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(("shop", "list_page"), LISTS)
 @pytest.mark.parametrize("answer", [refusal(), refusal(500, "")], ids=["refused", "failing"])
@@ -217,14 +219,14 @@ def test_a_shop_is_read_although_it_never_sends_its_meta_file(site):
     assert wait_to_the_end(preview(address)).preview["products"] == 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_shop_is_read_although_it_never_sends_one_product_page(site):
     address = sitemap(site)
     site.answers["/w2"] = refusal()
     assert wait_to_the_end(preview(address)).preview["products"] == 2
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("answer", "cause"),
     [
@@ -247,7 +249,7 @@ def test_after_lasting_refusals_the_page_says_what_helps(client, site, answer, c
     assert check(source).resumes_at, "“Try again” waits again"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, site):
     source = follow(shopify(site))
     PriceSource.objects.update(due_at=timezone.now(), early_at=timezone.now())
@@ -260,7 +262,7 @@ def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, sit
     assert all(part in text for part in ("Waiting", "2 pages read so far", "Shopify limits automated readers"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("shop", "list_page"), LISTS)
 def test_a_shop_whose_rest_takes_long_is_previewed_and_followed_with_what_it_has_sent(site, shop, list_page):
     address = shop(site)
@@ -281,7 +283,7 @@ def other_site(site, settings):
         yield other
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("other_shop", "has_to_wait"), [(shopify, True), (woocommerce, False)])
 def test_a_refusal_by_shopify_pauses_all_its_shops_and_no_others(site, other_site, other_shop, has_to_wait):
     source, other = follow(shopify(site)), follow(other_shop(other_site))

@@ -103,7 +103,7 @@ def test_the_currency_of_a_merchant_that_sends_prices_is_not_changed(site):
     assert (Merchant.objects.get().currency, quoted()) == ("USD", {"wn_1": "40.00 USD"})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_countries_follow_the_shop_until_an_operator_changes_them(site):
     def countries():
         return Merchant.objects.values_list("country", "delivers_to").get()

@@ -115,7 +115,7 @@ def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> 
     assert Listing.objects.filter(wine__vintage=2016).count() == 2
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_merchant_adds_no_wines_if_that_is_turned_off(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR, GLASS)
     source = preview(shop)
@@ -143,7 +143,7 @@ def test_a_renamed_listing_keeps_its_wine(open_shop: OpenShop) -> None:
     assert list(prices().values()) == ["150.00"]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_unclear_listings_are_deleted_when_the_shop_has_not_offered_them_for_long(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, UNCLEAR, CLEAR, *cuvees(5))
     source = follow(shop)
@@ -218,7 +218,7 @@ def test_a_table_with_a_missing_quotation_mark_or_a_long_region(tmp_path, db: No
         import_wines(str(table))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_starter_catalogue_is_complete(db: None) -> None:
     rows = [row for _, row in wine_tables.read_table(io.BytesIO(wine_tables.STARTER_FILE.read_bytes())).rows]
     expected = sum(len(row["vintage"].split()) for row in rows)  # type: ignore[index]
@@ -227,7 +227,7 @@ def test_the_starter_catalogue_is_complete(db: None) -> None:
     assert not Wine.objects.filter(region="").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -> None:
     assert "Follow a shop" not in client.get("/wines").content.decode()
     staff(client, "add_wine", "add_pricesource")

@@ -63,7 +63,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     assert list(prices().values()) == ["20.00"] * 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("count", "text"), [(1, "1 wine of"), (2, "2 wines of")])
 def test_a_screen_reader_hears_how_many_wines_a_shop_has(
     client: Client, open_shop: OpenShop, count: int, text: str
@@ -128,7 +128,7 @@ def test_the_list_shows_problems_and_the_pages_of_users_are_apart(client: Client
     assert "https://shop.example/krug" in pages and "salon" not in pages
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource")
     shop = open_shop("pages", count=0)
@@ -169,7 +169,7 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client: Client, open_shop: OpenShop) -> None:
     staff(client, "view_pricesource")
     source = follow(open_shop(count=2).address)
@@ -194,7 +194,7 @@ def test_the_addresses_in_the_admin_lead_to_the_new_pages(client: Client, old: s
     assert client.get(f"/admin/pricing/pricesource/{old}").url == new
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop: OpenShop) -> None:
     staff(client, "view_pricesource", "view_heldprice")
     shop = open_shop(count=2)

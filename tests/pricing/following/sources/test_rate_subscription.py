@@ -49,7 +49,7 @@ def dollar():
     return ExchangeRate.objects.get(currency="USD").per_eur
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_click_subscribes_and_one_unsubscribes(client, bank):
     staff(client, "change_pricesource")
     assert "reference rates of" in client.get(reverse(PAGE)).text
@@ -77,7 +77,7 @@ def test_rates_that_were_followed_by_their_address_count_as_a_subscription(clien
     assert PriceSource.objects.get().stopped_at
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("currency", "is_offered"), [("EUR", True), ("USD", False)])
 def test_the_preview_of_a_shop_in_another_currency_offers_the_rates(client, bank, open_shop, currency, is_offered):
     staff(client, "add_pricesource", "change_pricesource")

@@ -44,7 +44,7 @@ def test_the_webhooks_of_a_followed_woocommerce_are_in_the_currency_of_its_list(
     assert "189.00 EUR" in quoted().values()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("entered", "currency"), [("", "EUR"), ("CHF", "CHF")])
 def test_a_shop_that_is_followed_already_gets_the_currency_unless_one_was_entered(open_shop, entered, currency):

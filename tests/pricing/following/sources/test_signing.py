@@ -110,7 +110,7 @@ def test_a_host_name_that_cannot_be_signed_is_left_to_the_request():
     assert signing.signature_headers(urlsplit("https://sh<op.example/")) == {}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("url", "advice"), [("https://cellar.example", "ask Shopify"), ("http://127.0.0.1:8000", "public https address")]
 )

@@ -61,6 +61,7 @@ def go_forward(**time):
         model.objects.update(**{name: F(name) - timedelta(**time) for name in names})
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("write", "root", "part", "in_robots"),
@@ -90,7 +91,7 @@ def test_each_shop_system_is_followed_by_its_home_address(site, write, root, par
     assert (site.paths.count("/terms"), site.paths.count("/account/orders")) == (1, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_preview_reads_a_sample_and_says_how_long_a_pass_takes(site, settings):
     settings.SITEMAP_SAMPLE = (2, timedelta(hours=1))
     address = stock(site, 2)
@@ -126,7 +127,7 @@ def test_of_a_large_index_only_the_parts_for_products_are_read(site):
     assert not any(path.startswith("/post") for path in site.paths)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_large_index_whose_names_say_nothing_is_read_whole_up_to_a_limit(site, monkeypatch):
     address = stock(site, 1)
     parts = [site.shows(f"/part{number}.xml", urlset()) for number in range(60)]
@@ -143,6 +144,7 @@ STORE_API = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=
 SHOPIFY, SHOPIFY_LIST = '<script src="//cdn.shopify.com/a.js"></script>', "/products.json?limit=250&page=1"
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("mark", "api", "status", "in_robots"),
@@ -210,7 +212,7 @@ def test_the_folder_is_that_of_the_home_page_in_one_language(home, paths, folder
     assert sitemaps.choose_folder(paths.split(), home, language="de-at") == folder
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_alerts_come_first_then_changes_then_new_pages_and_then_the_oldest(site, settings):
     source = follow(stock(site, 4))
     cast.alert(wine=Wine.objects.get(pk="wn_3"))
@@ -233,7 +235,7 @@ def test_checks_are_spread_so_that_the_budget_lasts_the_day(site, settings):
     assert pacing.pages_a_day(crawl_delay=3_599) == 12
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_long_crawl_delay_is_kept_between_pages(site, settings):
     source = follow(stock(site, 3))
     FetchHost.objects.update(robots="User-agent: *\nCrawl-delay: 600")
@@ -246,7 +248,7 @@ def test_a_long_crawl_delay_is_kept_between_pages(site, settings):
     assert len(quoted()) == 2, "a page that fails does not hold up the others"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_only_the_pages_with_alerts_are_read_between_passes(site):
     follow(stock(site, 3))
     go_forward(hours=3)
@@ -260,7 +262,7 @@ def test_only_the_pages_with_alerts_are_read_between_passes(site):
         go_forward(hours=3)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_searches_get_the_pages_that_other_alerts_leave_and_the_narrowest_is_first(site):
     def due_with_room_for(pages):
         due = pacing.Pacing(PriceSource.objects.get(), daily=24 * pages).due_pages(timezone.now())

@@ -99,7 +99,7 @@ def open_categories(site):
     return lists(site, "/", "/red", "/private", site.url("/elsewhere").replace("127.0.0.1", "localhost"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 def test_nested_and_paged_categories_lead_to_all_wines_and_next_day_to_a_new_one(site):
     source = follow(open_categories(site))
@@ -124,7 +124,7 @@ def test_a_list_that_fails_ends_no_offer(site, answer):
     assert quoted() == {"wn_1": "15.00 EUR", "wn_2": "20.00 EUR", "wn_3": "20.00 EUR"}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 def test_a_long_list_is_read_to_its_end_but_endless_links_are_not(site):
     shelf(1)
@@ -138,7 +138,7 @@ def test_a_long_list_is_read_to_its_end_but_endless_links_are_not(site):
     assert not {"/red?page=14", f"/calendar/{walk.MAX_DEPTH + 2}"} & set(site.paths)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 @pytest.mark.parametrize("write", [link, card])
 def test_links_that_multiply_get_a_part_of_the_budget_and_delay_no_wine(site, settings, write):
@@ -157,7 +157,7 @@ def test_links_that_multiply_get_a_part_of_the_budget_and_delay_no_wine(site, se
     assert (quoted()["wn_1"], Arrival.objects.get().wine_id) == ("15.00 EUR", "wn_2")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 @pytest.mark.parametrize(("canonical", "listings"), [("/wine", 1), ("/", 2)])
 def test_a_product_in_several_categories_is_read_at_its_canonical_address(site, canonical, listings):
@@ -176,7 +176,7 @@ def test_a_home_page_that_offers_languages_leads_into_its_own(site):
     assert (follow(lists(site, "/", "/en/", "/de/")).folder, quoted()) == ("/de", {"wn_1": "20.00 EUR"})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @with_database
 @pytest.mark.parametrize(
     ("targets", "reason"),

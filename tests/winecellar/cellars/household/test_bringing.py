@@ -20,6 +20,7 @@ def texts(owner="alice"):
     return sorted(cellar(owner).entries.values_list("note", flat=True))
 
 
+@pytest.mark.expensive
 def test_a_person_with_only_notes_is_asked_and_can_bring_them_later():
     bob = browser("bob")
     assert "Bring your" not in get(bob, link())
@@ -32,6 +33,7 @@ def test_a_person_with_only_notes_is_asked_and_can_bring_them_later():
     assert texts() == ["Thin"]
 
 
+@pytest.mark.expensive
 def test_bringing_leaving_and_bringing_again_doubles_nothing():
     bob, own = browser("bob"), bottle(name="Pommard", quantity=6, inside=cellar("bob"))
     bottle(name="Pommard", quantity=2)
@@ -52,6 +54,7 @@ def test_bringing_leaving_and_bringing_again_doubles_nothing():
     assert sorted(cellar().bottles.values_list("quantity", flat=True)) == [2, 4]
 
 
+@pytest.mark.expensive
 def test_notes_on_bottles_that_both_have_imported_are_brought_and_undone():
     bottle(keys=["ct:1"])
     opens(browser("bob"), bottle(keys=["ct:1"], inside=cellar("bob")), "Firm")

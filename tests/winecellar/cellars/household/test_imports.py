@@ -54,6 +54,7 @@ def rows_of(name: str | None) -> list[tuple[Any, ...]]:
     return list(rows.values_list("name", "quantity", "paid", "location"))
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("order", ["before sharing", "owner first", "member first"])
 def test_two_lists_with_the_same_wines_and_name_add_up_however_often_they_are_imported(
     alice: Client, order: str
@@ -67,6 +68,7 @@ def test_two_lists_with_the_same_wines_and_name_add_up_however_often_they_are_im
     assert not Import.objects.filter(added_by=None).exists()
 
 
+@pytest.mark.expensive
 def test_a_newer_version_changes_only_the_members_own_bottles(alice: Client) -> None:
     bob = member()
     imports(alice, HERS)
@@ -77,6 +79,7 @@ def test_a_newer_version_changes_only_the_members_own_bottles(alice: Client) -> 
     assert (rows_of("Ali"), rows_of("Bobby")) == (HER_ROWS, [("Barolo", 1, 40, "Basement")])
 
 
+@pytest.mark.expensive
 def test_a_member_can_say_that_a_file_lists_the_bottles_of_another_and_take_that_back(alice: Client) -> None:
     imports(alice, HERS)
     bob = member()
@@ -99,6 +102,7 @@ def test_an_export_that_another_member_imports_doubles_nothing_and_changes_only_
     assert (rows_of("Ali"), rows_of("Bobby")) == (HER_ROWS, [("Barolo", 2, 45, "Loft"), ("Rioja", 3, 25, "Loft")])
 
 
+@pytest.mark.expensive
 def test_numbered_bottles_are_found_for_everybody_and_stay_those_of_who_added_them(alice: Client) -> None:
     imports(alice, inventory("0100", "0101", "0102").decode())
     post(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/move", quantity="1", location="Kitchen")
@@ -107,6 +111,7 @@ def test_numbered_bottles_are_found_for_everybody_and_stay_those_of_who_added_th
     assert list(Bottle.objects.values_list("added_by__name", "quantity")) == [("Ali", 2), ("Ali", 1), ("Bobby", 1)]
 
 
+@pytest.mark.expensive
 def test_bottles_that_another_member_moves_or_edits_stay_those_of_who_added_them(alice: Client) -> None:
     post(member(), "/cellar/add/other", **DETAILS)
     path = f"/cellar/bottles/{Bottle.objects.get().pk}"
@@ -115,6 +120,7 @@ def test_bottles_that_another_member_moves_or_edits_stay_those_of_who_added_them
     assert rows_of("Bobby") == [("Pommard", 1, None, ""), ("Pommard", 1, None, "Kitchen")]
 
 
+@pytest.mark.expensive
 def test_two_people_who_drank_a_wine_on_one_day_keep_their_notes_also_in_the_export(alice: Client) -> None:
     for client, note in 2 * [(alice, "Firm"), (member(), "Soft")]:
         imports(client, DRUNK.format(note=note))
@@ -155,6 +161,7 @@ def test_only_its_author_changes_a_note_on_bottles_with_a_file(
     assert stored.get() == rewritten
 
 
+@pytest.mark.expensive
 def test_a_files_words_on_bottles_with_another_members_note_stand_beside_it_once(alice: Client) -> None:
     content = "Wine,Vintage,Quantity,Rating,Note\nBarolo,2018,6,{},{}\n"
     imports(alice, content.format(93, "Firm"))
@@ -166,6 +173,7 @@ def test_a_files_words_on_bottles_with_another_members_note_stand_beside_it_once
     assert Consumption.objects.values_list(*columns).get() == ("Barolo", 70, "Soft", "Bobby")
 
 
+@pytest.mark.expensive
 def test_a_rating_from_a_file_belongs_to_the_member_who_imported_it(alice: Client) -> None:
     bob = member()
     imports(alice, "Wine,Vintage,Quantity\nBarolo,2018,6\n")
@@ -186,6 +194,7 @@ def test_only_its_user_and_the_owner_undo_an_import(alice: Client) -> None:
     assert "Undo Bobby’s import" in get(alice, his)
 
 
+@pytest.mark.expensive
 def test_an_heir_keeps_the_bottles_of_an_erased_owner_apart_until_they_adopt_them(alice: Client) -> None:
     imports(alice, HERS)
     bob = member()

@@ -80,6 +80,7 @@ def test_a_removed_member_is_told_once_by_email_and_until_they_dismiss_it_on_the
     assert notice in get(bob, "/cellar/household")
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_former_member_imports_what_they_entered_even_when_the_cellar_is_gone(alice: Client, how: str) -> None:
@@ -181,7 +182,7 @@ def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: b
     assert not Invitation.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_heir_with_bottles_of_their_own_keeps_them_private_and_manages_the_shared_cellar() -> None:
     bottle(name="Pommard")
     bottle(name="Rayas", inside=cellar("bob"))

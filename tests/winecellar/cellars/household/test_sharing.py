@@ -101,7 +101,7 @@ def test_the_note_of_an_erased_member_never_becomes_anothers() -> None:
     assert str(Consumption.objects.get(note="Three").author) == "Bobby"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_notes_of_a_file_are_those_of_who_imports_it_until_that_is_undone(alice: Client) -> None:
     bob = member()
     imports(alice, "Wine,Vintage,Quantity,Note\nPommard,2015,2,Firm\n")
@@ -213,7 +213,7 @@ def test_a_purchase_arrives_in_the_shared_cellar_and_stays_private(alice: Client
     assert alice.get(f"/purchases/{purchase.pk}").status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_member_copies_their_own_bottles_once_and_keeps_them(alice: Client) -> None:
     bottle(name="Pommard", vintage=2015, quantity=2)
     bottle(name="Pommard", vintage=2015, quantity=3, note="Mine", inside=cellar("bob"))
@@ -226,7 +226,7 @@ def test_a_member_copies_their_own_bottles_once_and_keeps_them(alice: Client) ->
     assert alice.post("/cellar/household/copy").status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("path", ["/cellar/household", "/cellar/diary", "/cellar/wines/bottle/{bottle}"])
 def test_more_members_need_no_more_queries(alice: Client, path: str) -> None:
     shared, counts = bottle(quantity=6), []

@@ -50,7 +50,7 @@ def test_the_page_has_all_vintages_and_each_members_notes(alice):
     assert get(bob, page_of(bobs)).split(" Notes ")[1] == page.split(" Notes ")[1]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_note_finds_its_wine_when_a_shop_lists_it_later(alice):
     mine = note("Cedar", name="Montrose Saint-Estèphe", producer="", vintage=2010)
     assert "We haven’t matched this wine" in get(alice, page_of(mine))
@@ -63,7 +63,7 @@ def test_a_note_finds_its_wine_when_a_shop_lists_it_later(alice):
     assert "2010 Cedar" in get(alice, "/wines/wn_2016")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_page_follows_a_merged_wine(alice):
     duplicate = sold("1", "99.00", name="Monrtose Grand Vin", producer="")
     held, right = bottle(duplicate), sold("2", "154.00")
@@ -83,7 +83,7 @@ def test_a_corrected_name_takes_along_the_notes_that_were_written_under_it(alice
         assert "At home" in page and "At a restaurant" in page and "Pomard" not in page
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_tap_creates_one_alert_for_any_vintage(alice):
     held = bottle(sold("2016", "154.00"))
     post(alice, f"{page_of(held)}/alert")
@@ -95,7 +95,7 @@ def test_one_tap_creates_one_alert_for_any_vintage(alice):
     assert "Create another alert" not in get(member(), page_of(held))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     (sold_out,) = indexed(wine())
     for row in (bottle(sold_out), note("Lovely", name="Morgon Côte du Py 2020")):
@@ -107,7 +107,7 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_it(alice):
     page = page_of(note("Lovely"))
     post(alice, f"{page}/alert")
@@ -118,7 +118,7 @@ def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_i
     assert "You already have this alert." in post(alice, f"{page}/alert")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_search_finds_my_wine_first_and_no_far_off_guess(alice):
     listed("Bruno Paillard: Première Cuvée")
     assert "Paillard" in get(alice, "/wines?q=foillard")
@@ -146,7 +146,7 @@ def test_my_wines_come_before_those_of_shops_and_the_rest_is_linked(alice, monke
     assert "Elsa" not in get(alice, "/wines?q=montrose&high=200")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_camera_finds_the_next_vintage_of_a_wine_that_i_drank(alice):
     listed("Domaine Lapierre: Morgon", "Claude Ramonet: Côte de Beaune", "Château Thivin: Côte de Brouilly")
     assert "No wine found" in get(alice, photograph(alice, LABEL))
@@ -174,7 +174,7 @@ def test_my_wine_does_not_come_before_one_that_fits_the_label_better(alice):
     assert page.index("Le Petit Belcastel Tourvieille 2016") < page.index("Cedar")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_adding_one_twice_makes_one_row(alice):
     bought = bottle(sold("2016", "154.00"), producer="Château Montrose", paid="100")
     for address in (f"{photograph(alice)}/add/wn_2016", f"{photograph(alice, LABEL)}/add/note/{note('Good').pk}"):
@@ -202,7 +202,7 @@ def test_nothing_is_seen_outside_the_household(alice):
     assert not cellar("charlie").bottles.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_more_bottles_and_notes_need_no_more_queries(alice):
     montrose = sold("2016", "154.00")
 

@@ -91,6 +91,7 @@ def in_diary(text):
     return {line.name for line in diary.list_lines(ids)}
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("kept_as", ["stock and entry", "finished bottle", "note"])
 def test_each_list_understands_the_same_searches(kept_as):
     listed("Bruno Paillard: Première Cuvée")
@@ -109,6 +110,7 @@ def test_each_list_understands_the_same_searches(kept_as):
         assert in_stock(text) == (expected if kept_as == "stock and entry" else set()), text
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("path", ["/wines", "/cellar", "/cellar/diary"])
 def test_each_page_says_how_it_has_read_the_search(alice, path):
     opens(alice, bottle(**WINES["amarone"], quantity=2))

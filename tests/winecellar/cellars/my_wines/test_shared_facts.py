@@ -157,6 +157,7 @@ def test_a_match_reaches_all_vintages_further_purchases_and_the_alert(alice):
     assert shops.emails()
 
 
+@pytest.mark.expensive
 @slow
 def test_a_removed_match_stays_removed_for_all_purchases(alice):
     sell(HOLLIN, 2018), sell(HOLLIN, 2019)
@@ -167,6 +168,7 @@ def test_a_removed_match_stays_removed_for_all_purchases(alice):
     assert stored("wine") == [None] * 3
 
 
+@pytest.mark.expensive
 @slow
 def test_an_alert_for_the_wine_that_was_matched_before_stays_and_is_named(alice):
     wrong, later, right = sell(HOLLIN, 2018), sell(HOLLIN, 2019), sell("Marchand Volnay", 2018)
@@ -195,6 +197,7 @@ def test_a_wish_for_another_colour_or_of_a_stranger_stays(alice):
     assert [alert.saved_search.wish.name for alert in Alert.objects.all()] == ["Hollin Musr"] * 2
 
 
+@pytest.mark.expensive
 @slow
 def test_a_further_purchase_follows_a_newer_file_and_its_undoing(alice):
     accept(alice, upload(alice, f"{HEADER}{HOLLIN},2018,6,2021-03-01,2033,2050,148"))
@@ -205,6 +208,7 @@ def test_a_further_purchase_follows_a_newer_file_and_its_undoing(alice):
     assert stored("drink_from", "imported_value") == [(2033, 148)] * 2
 
 
+@pytest.mark.expensive
 @slow
 def test_two_windows_in_one_file_both_stay_and_a_gap_is_filled(alice):
     def lines(first):

@@ -41,7 +41,7 @@ def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert not Bottle.objects.exists()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(("rating", "in_stars"), [(86, True), (86, False), (4, False), (20, False)])
 def test_saving_a_note_again_keeps_its_rating(alice, rating, in_stars):
     path = f"/cellar/diary/{note('Cherries', rating=rating, in_stars=in_stars).pk}"
@@ -52,7 +52,7 @@ def test_saving_a_note_again_keeps_its_rating(alice, rating, in_stars):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_partners_rating_stands_beside_mine(alice):
     held = bottle(name="Pommard", vintage=2015, quantity=2)
     post(alice, f"/cellar/bottles/{held.pk}/open", on="2024-03-01", rating="93", note="Firm")
@@ -122,7 +122,7 @@ def test_a_member_cannot_delete_a_note_of_the_owner(alice):
     assert notes() == {("Ali", None, "Lovely")}
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_member_who_goes_has_a_copy_of_their_own_notes(alice, how):
     held = bottle(name="Pommard", quantity=2)

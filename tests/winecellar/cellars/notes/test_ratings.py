@@ -36,6 +36,7 @@ def date_stored_ratings():
             cursor.execute(statement)
 
 
+@pytest.mark.expensive
 def test_one_form_writes_a_note_or_takes_out_any_bottles_of_the_wine(alice):
     old, young = (bottle(**MORGON, vintage=year, quantity=3) for year in (2018, 2020))
     path = f"{page_of(old)}/note?drink=1"
@@ -57,6 +58,7 @@ def test_a_note_on_bottles_that_are_gone_stays_in_its_form(alice):
     assert not Consumption.objects.exists()
 
 
+@pytest.mark.expensive
 def test_a_rating_that_is_posted_with_bottles_becomes_one_note_of_today(alice):
     assert "Enter stars" in post(alice, "/cellar/add/other", **DETAILS, rating="superb")
     post(alice, "/cellar/add/other", **DETAILS, rating="91")
@@ -97,6 +99,7 @@ def test_a_vintage_has_its_own_rating_or_else_the_latest(alice):
     assert [last_rating(vintage=year) for year in ("2019", "2020", None)] == ["90/100", "80/100", "80/100"]
 
 
+@pytest.mark.expensive
 def test_a_files_rating_counts_as_new_only_when_the_file_changes_it(alice):
     note("", rating=95, on=date(2020, 1, 1))
     for in_file, last in ((88, "95/100"), (88, "95/100"), (70, "70/100")):

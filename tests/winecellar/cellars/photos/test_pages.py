@@ -62,7 +62,7 @@ def test_a_sure_photo_opens_the_labels_vintage_with_its_price_and_my_bottles(ali
     assert f"/cellar/bottles/{mine.pk}/large.webp" in alice.post(f"{address}/keep/{mine.pk}", follow=True).text
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_vintage_can_be_corrected_and_a_missing_one_has_no_price(alice, montrose):
     address = photograph(alice)
 
@@ -75,7 +75,7 @@ def test_the_vintage_can_be_corrected_and_a_missing_one_has_no_price(alice, mont
     assert "Enter a year" in get(alice, f"{address}?vintage=old")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_bottles_that_are_added_from_the_wines_page_keep_the_photo(alice, montrose):
     form = action(alice, alice.get(photograph(alice))["Location"], "Add")
     assert "Keep the photo" in get(alice, form)
@@ -83,7 +83,7 @@ def test_bottles_that_are_added_from_the_wines_page_keep_the_photo(alice, montro
     assert BottlePhoto.objects.get().bottle.wine == montrose
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_tap_adds_a_bottle_with_its_picture(alice, montrose):
     page = post(alice, f"{photograph(alice)}/add/wn_2016", vintage="2016", keeps_photo="on")
     added = Bottle.objects.get()
@@ -120,7 +120,7 @@ def test_a_barcode_finds_its_size(alice, montrose):
     assert alice.get(address, follow=True).context["wine"].pk == "wn_magnum"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_unknown_wine_leads_to_a_filled_form(alice, montrose):
     assert "No wine found We couldn’t read a name" in get(alice, photograph(alice, ""))
     indexed(wine("chinon", name="Chinon Les Granges", producer="Baudry"))
@@ -233,7 +233,7 @@ def test_a_photo_is_seen_by_its_sender_and_a_picture_by_the_household(alice):
     assert charlie.post(f"/cellar/bottles/{mine.pk}/delete-photo").status_code == 404
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_picture_follows_moved_bottles_and_can_be_deleted(alice):
     mine = kept(alice)
     post(alice, f"/cellar/bottles/{mine.pk}/move", quantity="1", location="Kitchen")

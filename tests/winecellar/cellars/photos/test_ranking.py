@@ -50,7 +50,7 @@ def test_we_are_sure_only_if_the_label_has_the_name():
     assert not find_matches(lines("*WATTLE RIDGE|Chardonnay"), "").is_sure
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("label", ["", "*天|-%", "*QXZWVK", "*O'Neil \\ & ! (a|b):*"])
 def test_a_label_without_known_words_finds_nothing(label):
     listed(*WINES)

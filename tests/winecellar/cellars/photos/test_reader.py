@@ -83,7 +83,7 @@ def test_a_label_and_its_barcode_are_read_on_their_side_and_the_picture_has_no_m
     assert b"Alice" not in result.large + result.small
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_the_command_prints_the_labels_vintage_first(tmp_path):
     indexed(wine("1", vintage=2015), wine("2", vintage=2016), wine("3", name="La Dame de Montrose"))
@@ -101,7 +101,7 @@ def test_the_command_says_what_is_missing(tmp_path, monkeypatch):
         call_command("read_label", str(tmp_path / "none.jpg"))
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_web_server_and_worker_load_none_of_the_readers_libraries():
     program = (
         "import sys, django; django.setup(); import winecellar.urls, winecellar.routes;"

@@ -42,6 +42,7 @@ def test_a_wish_with_a_price_fires_at_that_price_for_that_wine(alice):
     assert is_reported(2019, "49")
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("any_vintage", ["yes", "no"])
 def test_an_alert_for_my_unlisted_year_reports_other_years_only_if_i_ask(alice, any_vintage):
     page = page_of(bottle(name="The good one", vintage=1986, family_id=sell(2018, "60").family_id))

@@ -40,6 +40,7 @@ def create_alert(client, address):
     emails()
 
 
+@pytest.mark.expensive
 def test_the_search_its_suggestions_and_a_photo_open_my_bottle(alice):
     sell("a", MAGNUM)
     mine = own(alice, "Ch. Clerc Milon", "2005")
@@ -72,6 +73,7 @@ def test_my_alert_reports_a_bottle_that_no_shop_had(alice, listed, name, vintage
     assert "$41.00" in email.body
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("vintage", [2020, None])
 def test_a_note_does_not_become_the_magnum_that_a_shop_lists(alice, vintage):
     sell("a", MAGNUM)

@@ -27,6 +27,7 @@ def action(client, path, name):
     return unescape(re.search(rf'href="([^"]*)">{name}</a>', client.get(path).text)[1])
 
 
+@pytest.mark.expensive
 @pytest.mark.usefixtures("stopped_clock")
 def test_the_addresses_of_a_wine_its_bottle_and_its_note_show_the_same_page(alice):
     sold("2015", "120.00", vintage=2015)
@@ -70,6 +71,7 @@ def test_the_private_wine_of_a_pasted_page_has_my_bottles_of_its_name(db, name, 
     assert subject.opened_quantity == quantity
 
 
+@pytest.mark.expensive
 def test_the_actions_begin_with_the_open_vintage(alice):
     montrose = sold("2016", "154.00")
     rows = [bottle(montrose), bottle(**MONTROSE, family_id=montrose.family_id, vintage=1986)]
@@ -81,6 +83,7 @@ def test_the_actions_begin_with_the_open_vintage(alice):
             assert str(form["vintage"].value()) == str(row.vintage), name
 
 
+@pytest.mark.expensive
 def test_a_purchase_is_a_line_and_its_address_and_actions_lead_to_the_wine(alice):
     held = bottle(sold("2016", "154.00"), quantity=2, on_order=1, paid="99", store="Corner shop", location="Hall")
     address = f"/cellar/bottles/{held.pk}"
@@ -99,6 +102,7 @@ def test_a_value_from_another_size_says_so(alice):
     assert "Worth $308.00 per bottle We adjusted this from the price of 75 cl (lowest shop price). No shop" in page
 
 
+@pytest.mark.expensive
 def test_an_address_can_ask_for_a_bottling_that_nobody_has(alice):
     sold("2016", "154.00")
     address = "/wines/wn_2016?vintage=2009"
