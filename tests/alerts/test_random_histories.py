@@ -92,7 +92,7 @@ def real_history(transactional_db, _no_cooldown, settings, monkeypatch):
 
 
 @pytest.mark.cases(1)
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.sampled
 @pytest.mark.parametrize("number", range(soak.number(2, 40)))
 def test_two_workers_send_the_emails_of_the_reference(real_history, number):

@@ -165,6 +165,7 @@ def test_an_untrusted_or_unknown_provider_is_retried_until_each_email_is_sent_on
     assert not Breaker.objects.get().opened_at
 
 
+@pytest.mark.expensive
 def test_a_lease_is_renewed_during_a_slow_name_lookup(
     server: Resend | Smtp, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:

@@ -140,6 +140,7 @@ def test_from_signing_up_to_the_end_of_an_alert(visit: Visit, site: Site, script
     assert site.mails_to(me.address)[me.mails :] == [], "no other email came"
 
 
+@pytest.mark.expensive
 def test_a_visitor_creates_an_alert_and_activates_it_on_another_device(visit: Visit, site: Site) -> None:
     wine_id, merchant_id = VISITORS_WINE
     target = (site.price_now(wine_id, merchant_id) * Decimal("0.8")).quantize(Decimal(1))
@@ -180,6 +181,7 @@ def test_a_visitor_creates_an_alert_and_activates_it_on_another_device(visit: Vi
     )
 
 
+@pytest.mark.expensive
 def test_each_kind_of_alert_shows_only_its_own_fields(visit: Visit) -> None:
     page = visit()
     page.goto(f"/wines/{VISITORS_WINE[0]}")

@@ -73,6 +73,7 @@ def tab_to(page: Page, words: str) -> None:
     raise AssertionError(f"{words} was not reached")
 
 
+@pytest.mark.expensive
 def test_an_alert_is_created_without_a_mouse(visit: Visit, site: Site, collectors_cookies: Any) -> None:
     page = visit(storage_state=collectors_cookies)
     page.goto("/wines/wn_4408")

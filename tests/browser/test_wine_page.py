@@ -55,6 +55,7 @@ def test_the_first_screen_says_what_my_bottle_is_worth_and_when_to_drink_it(phon
         expect(summary.get_by_text(text)).to_be_in_viewport(ratio=1)
 
 
+@pytest.mark.expensive
 def test_alert_leads_to_the_price_field_of_a_vintage_that_is_not_listed(phone, crowded):
     phone.goto(crowded["pages"]["unlisted year"])
     phone.evaluate(AXE_SCRIPT)

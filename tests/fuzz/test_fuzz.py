@@ -11,14 +11,15 @@ from tests.helpers.soak import SOAK
 
 # Always the same inputs, so that no run fails by chance. `make fuzz` looks for new ones.
 SEED = int(os.environ.get("FUZZ_SEED", "2026"))
-INPUTS = 5_000 if SOAK else 120
+INPUTS = 5_000 if SOAK else 300
 # Each workbook starts a process, which takes a tenth of a second. `make fuzz` tries more of them.
-WORKBOOKS = 500 if SOAK else 25
+WORKBOOKS = 500 if SOAK else 60
 MOST_INPUTS = {"workbook sheet": WORKBOOKS, "catalogue workbook": WORKBOOKS, "cellar file": 1_500}
 # Nearly every damaged byte makes the whole file unreadable.
 COMPRESSED = {"catalogue gzip", "catalogue workbook"}
 
 
+@pytest.mark.cases(6)
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("target", TARGETS, ids=lambda target: target.name)

@@ -123,6 +123,7 @@ def test_the_guides_to_tasks_need_no_words_of_events() -> None:
     assert re.findall(words, tutorial + tasks + existing_project) == []
 
 
+@pytest.mark.expensive
 def test_the_code_of_the_readme_and_of_the_guide_runs(project: Project) -> None:
     """They share a project, since building and migrating one takes most of the time."""
     settings = project.folder / "shop/settings.py"

@@ -133,6 +133,7 @@ def test_help_names_the_commands_and_the_version_is_the_packages(installed: Inst
     assert "version" not in tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 
 
+@pytest.mark.expensive
 def test_an_unknown_command_is_named(installed: Installed) -> None:
     refused = installed.run("dmeo")
     assert refused.returncode == 2

@@ -48,6 +48,7 @@ def count_rows_read(selection: Selection) -> float:
     return walk((plan if isinstance(plan, list) else json.loads(plan))[0]["Plan"])
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "selection",

@@ -186,6 +186,7 @@ def test_the_tasks_of_a_child_share_its_cache_client(start: Start) -> None:
     assert results[0].return_value == results[1].return_value
 
 
+@pytest.mark.expensive
 def test_the_import_of_a_task_counts_towards_neither_its_time_nor_its_memory(start: Start) -> None:
     start("hasty", "--max-memory=20", TEST_HEAVY_IMPORT="1")
     results = [heavy_tasks.identify.using(backend="hasty").enqueue()]

@@ -61,6 +61,7 @@ def test_it_has_a_session_of_its_own_and_runs_only_its_own_exit_handlers(process
     ]
 
 
+@pytest.mark.expensive
 def test_it_ends_without_freeing_objects_which_would_copy_shared_memory(processes: Processes) -> None:
     work = "global kept; kept = type('Kept', (), dict(__del__=lambda self, write=os.write: write(1, b'freed')))()"
     lines = output_of(processes, work)

@@ -153,6 +153,7 @@ def test_reload_survives_a_syntax_error_and_then_runs_the_new_code(project):
     words.write_text("GREETING = 'Hello'\n")
 
 
+@pytest.mark.expensive
 def test_a_killed_reloader_leaves_no_process(project):
     with project.running("run_worker", "--reload") as command:
         command.wait_for("worker.started")

@@ -87,5 +87,6 @@ def test_our_backend_says_what_it_needs(project):
         assert f"ImproperlyConfigured: {REFUSAL}" in output.splitlines()[-1]
 
 
+@pytest.mark.expensive
 def test_settings_of_the_project_are_left_alone(project):
     assert "no issues" in project.manage("check", "--settings=shop.own")

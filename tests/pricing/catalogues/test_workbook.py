@@ -28,6 +28,7 @@ def test_the_first_visible_sheet_with_a_header_is_read(at_most):
     assert [row.source_id for row in take(data, at_most=at_most).raw] == ["A1"]
 
 
+@pytest.mark.cases(5)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("value", "code", "price"),

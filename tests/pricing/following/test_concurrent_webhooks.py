@@ -71,6 +71,7 @@ def webhook(turn: int, number: int, minute: int) -> Any:
     return patiently(shopify_product(*shown, title="Ch. Montrose 2016"), headers)
 
 
+@pytest.mark.expensive
 def test_different_webhooks_on_the_same_listings_at_once_are_all_taken() -> None:
     turns, statuses = 12, Counter[int]()
     for turn in range(turns):

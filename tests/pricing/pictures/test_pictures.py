@@ -203,7 +203,7 @@ def test_pictures_of_a_busy_host_wait_in_the_queue(shop: Shop, settings: Any) ->
     assert WinePicture.objects.filter(failures=0, error="").count() == 3
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_one_host_gets_a_limited_number_of_requests_at_a_time(shop: Shop, settings: Any) -> None:
     settings.PICTURES_PER_HOST = 2
     for number in range(5):

@@ -226,7 +226,7 @@ GONE = {"BottleState": "0", "ConsumptionDate": "5/1/2020", "ShortType": "Drank",
 MAY_DAY = date(2020, 5, 1)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_consumed_bottles_come_with_their_date_rating_and_note_whichever_table_is_first() -> None:
     montrose = wine()
     files = [tabs(CONSUMED, DRUNK), tabs(NOTES, {}), tabs(BOTTLES_WITH_HISTORY, GONE)]

@@ -77,7 +77,7 @@ def test_a_site_that_exits_is_reported_with_the_end_of_its_log(site):
     assert "no such setting" in str(caught.value)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.processes
 def test_the_site_of_a_killed_demo_ends_and_unlocks_its_folder(tmp_path):
     script = f"""

@@ -211,7 +211,7 @@ def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.Monk
     assert_names(doctor.connections.check_connections, FindingLevel.WARN, "connections are in use")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @COMMITS
 def test_excess_and_missing_rights_are_reported(well: None, roles: None, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX

@@ -216,6 +216,7 @@ def wrongly_encoded(request: pytest.FixtureRequest, site: Site) -> Iterator[Site
     databases.drop(name)
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("wrongly_encoded", ["SQL_ASCII", "LATIN1"], indirect=True)
 def test_migrate_names_a_wrong_encoding_with_its_remedy(wrongly_encoded: Site) -> None:

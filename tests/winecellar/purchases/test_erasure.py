@@ -286,6 +286,7 @@ def test_a_card_that_replaces_another_detaches_it(provider: PaymentServer) -> No
     assert attached(provider) == [new]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("trouble", ["taken-reset", "taken-error", "503:0", "reset", "500"])
 def test_a_deletion_is_retried_until_the_provider_has_done_it(provider: PaymentServer, trouble: str) -> None:

@@ -78,6 +78,7 @@ def test_an_order_keeps_the_account_and_commission_that_it_began_with(provider: 
     assert merchant_holds(provider, purchase) == 27720
 
 
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("lost", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refund_in_the_dashboard_is_taken_back_from_the_merchant_once(provider: PaymentServer, lost: str) -> None:

@@ -75,7 +75,7 @@ def test_a_report_ends_a_charge_that_was_pending(provider: PaymentServer) -> Non
     check_books(provider, bottles={item.pk: 1})
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_reports_have_the_same_result_in_every_order(provider: PaymentServer) -> None:
     """The payment is looked up each time, so it does not matter what a report says or when it arrives."""
     for order in itertools.permutations(range(3)):

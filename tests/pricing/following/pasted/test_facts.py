@@ -208,7 +208,7 @@ def test_renamed_listings_are_stored_as_the_previous_release_reads_them():
     assert "first_name" not in columns["products"][0]
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(
     ("facts", "is_public"), [({"Vintage": "2015", "Producer": "Manoncourt"}, True), ({"Size": "1.5 l"}, False)]

@@ -309,7 +309,7 @@ def test_malformed_links_and_half_an_emoji_are_left_out(client, site):
     assert (Wine.objects.get().full_name, Offer.objects.get().image_url) == (NAME, "")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_page_that_nobody_watches_is_left_alone_until_it_is_pasted_again(client, site, settings):
     url = show(site, offer())
     follow_page(client, url)

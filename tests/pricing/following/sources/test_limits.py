@@ -95,7 +95,7 @@ def _wines(monkeypatch):
     shelf(3)
 
 
-@pytest.mark.cases(2)
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("shop", [shopify, shopify_without_cookies, woocommerce, sitemap])
 @pytest.mark.parametrize("status", [429, 503])

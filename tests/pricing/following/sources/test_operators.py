@@ -32,7 +32,7 @@ from winecellar.demo.stubs.shops import ShopBottle
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open_shop: OpenShop) -> None:
     shelf(2)
     shop = open_shop(currency="EUR")

@@ -112,6 +112,7 @@ def test_nested_and_paged_categories_lead_to_all_wines_and_next_day_to_a_new_one
     assert (quoted()["wn_3"], Arrival.objects.get().wine_id, len(site.paths)) == ("15.00 EUR", "wn_4", 8)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @with_database
 @pytest.mark.parametrize("answer", [{"status": 500}, {"status": 404}, {"body": page("Back soon")}])

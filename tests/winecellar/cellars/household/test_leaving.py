@@ -81,7 +81,7 @@ def test_a_removed_member_is_told_once_by_email_and_until_they_dismiss_it_on_the
 
 
 @pytest.mark.cases(1)
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_former_member_imports_what_they_entered_even_when_the_cellar_is_gone(alice: Client, how: str) -> None:
     bottle(name="Rayas")

@@ -57,6 +57,7 @@ def test_the_search_its_suggestions_and_a_photo_open_my_bottle(alice):
     assert "$132.00 at Shop a" in get(alice, first_result(alice, "clerc milon 2020 magnum"))
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("listed", "name", "vintage", "arrival"),
     [
