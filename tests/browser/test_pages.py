@@ -250,6 +250,7 @@ def faults(page: Page) -> list[str]:
 
 @pytest.mark.cases(2)
 @pytest.mark.parametrize("at", PAGES, ids=str)
+@pytest.mark.labels
 def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_cookies: Any, at: At) -> None:
     page = visit(storage_state=collectors_cookies if at.who == DANA else None)
     path = at.path.format(**facts)

@@ -435,6 +435,7 @@ def without_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+@pytest.mark.labels
 def test_its_twelve_waiting_deliveries_give_four_emails_and_read_the_label(
     upgraded: Values, without_pauses: None
 ) -> None:

@@ -85,7 +85,7 @@ def main(arguments: list[str]) -> int:
         if environment.started:
             environment.embedded_postgres.default().stop()
     if problem:
-        print("This run used the embedded Postgres, and not the server in DATABASE_URL.")
+        print("This run used the embedded Postgres, and not the server in DATABASE_URL.", flush=True)
     _report(repeats, results / "repeat")
     return 1 if repeats else 0
 

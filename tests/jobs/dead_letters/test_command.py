@@ -8,6 +8,7 @@ from io import StringIO
 from typing import Any
 
 import pytest
+from django.conf import settings as site_settings
 from django.core.management import CommandError, call_command
 from django.urls import reverse
 from django.utils import timezone
@@ -22,6 +23,7 @@ from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
 pytestmark = pytest.mark.django_db
 SOON = (datetime.now(UTC) + timedelta(days=3)).date()
 BY = ("--by", "on-call", "--note", "duplicates of a test")
+MANAGE = site_settings.MANAGE_COMMAND  # has quotes in a folder with a space
 
 
 def run(*words: str, exit_code: int = 0) -> str:
@@ -69,7 +71,7 @@ def test_groups_end_with_the_command_that_helps_now() -> None:
         "1 would fail again: new_price_usd "
         "required; occurred_at required; currency 'USD ' not ISO-4217. To redrive the rest, run:"
     )
-    assert command.endswith("manage.py dead_letters redrive --origin mch_082 --by NAME --note REASON --wait")
+    assert command.endswith(f"{MANAGE} dead_letters redrive --origin mch_082 --by NAME --note REASON --wait")
     assert run_json(*command.split("dead_letters ")[1].split()[:-1])["letters"] == 3
 
 
@@ -102,7 +104,7 @@ def test_the_recommended_discard_is_the_same_everywhere_and_leaves_out_newer_dea
     )
     one = make_dead_letter(1, redrive=first, outcome="refused")
     command = run("groups").splitlines()[-1]
-    assert f"manage.py dead_letters discard --redrive {first.pk} --by NAME" in command
+    assert f"{MANAGE} dead_letters discard --redrive {first.pk} --by NAME" in command
     assert command in run("progress", str(first.pk)).splitlines()
     assert "This dead letter can't be repaired: the original request is not stored." in run("show", str(one.pk))
     make_dead_letter(2, redrive=second, outcome="refused")

@@ -1,5 +1,7 @@
 """Emails and runbooks name the commands of the set-up in use, and no others."""
 
+import shlex
+
 import pytest
 
 from jobs.incidents import runbook_pages, runbooks
@@ -31,7 +33,7 @@ def test_set_ups_with_systemd_are_recognized_by_their_settings_files(tmp_path, m
 def test_the_remedy_fits_the_set_up(setup, command, settings):
     settings.MANAGE_COMMAND, settings.RUNBOOK_COMMANDS = setups.manage_command(setup), setups.runbook_commands(setup)
     (only,) = [line for line in runbooks.first_commands("scheduler-silent").splitlines() if not line.startswith("#")]
-    assert only.endswith(command)
+    assert " ".join(shlex.split(only)).endswith(command)
     assert ("winecellar-scheduler" in runbooks.runbook_text("scheduler-silent")) == (setup is Setup.UNITS)
     assert f"{settings.MANAGE_COMMAND} status --watch" in runbooks.first_commands("queue-late")
 
@@ -57,5 +59,5 @@ def test_a_project_without_the_admin_has_first_commands_for_each_alarm(settings)
     assert all(runbooks.first_commands(name) for name in ALARMS)
 
 
-def test_an_alarm_whose_runbook_is_missing_still_has_a_first_command():
-    assert runbook_pages.first_commands("not-written-yet").endswith("manage.py status")
+def test_an_alarm_whose_runbook_is_missing_still_has_a_first_command(settings):
+    assert runbook_pages.first_commands("not-written-yet") == f"{settings.MANAGE_COMMAND} status"

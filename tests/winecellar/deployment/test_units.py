@@ -3,7 +3,6 @@
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -78,7 +77,7 @@ def copies(tmp_path_factory: pytest.TempPathFactory) -> Path:
         pytest.skip("systemd is not installed here; what does not need it is tested above")
     folder = tmp_path_factory.mktemp("units")
     for unit in (DEPLOY / "systemd").iterdir():
-        (folder / unit.name).write_text(unit.read_text().replace(PYTHON, f"{sys.executable} "))
+        (folder / unit.name).write_text(unit.read_text().replace(PYTHON, "/bin/true "))
     return folder
 
 

@@ -147,6 +147,7 @@ def test_my_wines_come_before_those_of_shops_and_the_rest_is_linked(alice, monke
 
 
 @pytest.mark.expensive
+@pytest.mark.labels
 def test_the_camera_finds_the_next_vintage_of_a_wine_that_i_drank(alice):
     listed("Domaine Lapierre: Morgon", "Claude Ramonet: Côte de Beaune", "Château Thivin: Côte de Brouilly")
     assert "No wine found" in get(alice, photograph(alice, LABEL))
@@ -160,6 +161,7 @@ def test_the_camera_finds_the_next_vintage_of_a_wine_that_i_drank(alice):
 
 
 @pytest.mark.slow
+@pytest.mark.labels
 def test_the_camera_shows_a_listed_wine_once_with_my_note(alice):
     opens(alice, bottle(sold("2016", "154.00"), name="Montrose", vintage=2016), "Cedar")
     page = get(alice, f"{photograph(alice)}?vintage=2016")
@@ -167,6 +169,7 @@ def test_the_camera_shows_a_listed_wine_once_with_my_note(alice):
 
 
 @pytest.mark.slow
+@pytest.mark.labels
 def test_my_wine_does_not_come_before_one_that_fits_the_label_better(alice):
     listed("Château Belcastel: Le Petit Belcastel Tourvieille")
     note("Cedar", name="Château Belcastel", producer="")
@@ -175,6 +178,7 @@ def test_my_wine_does_not_come_before_one_that_fits_the_label_better(alice):
 
 
 @pytest.mark.expensive
+@pytest.mark.labels
 def test_adding_one_twice_makes_one_row(alice):
     bought = bottle(sold("2016", "154.00"), producer="Château Montrose", paid="100")
     for address in (f"{photograph(alice)}/add/wn_2016", f"{photograph(alice, LABEL)}/add/note/{note('Good').pk}"):
@@ -186,6 +190,7 @@ def test_adding_one_twice_makes_one_row(alice):
 
 
 @pytest.mark.slow
+@pytest.mark.labels
 def test_nothing_is_seen_outside_the_household(alice):
     held, mine = bottle(**MORGON), note("Do not buy again")
     charlie = browser("charlie")

@@ -41,6 +41,7 @@ def create_alert(client, address):
 
 
 @pytest.mark.expensive
+@pytest.mark.labels
 def test_the_search_its_suggestions_and_a_photo_open_my_bottle(alice):
     sell("a", MAGNUM)
     mine = own(alice, "Ch. Clerc Milon", "2005")
