@@ -268,6 +268,7 @@ def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_coo
 
 @pytest.mark.expensive
 @pytest.mark.parametrize("path", ["/wines/{wine}", "/alerts/{alert}", "/cellar/value"])
+@pytest.mark.labels
 def test_a_wide_screen_shows_two_columns_apart_the_menu_in_one_line_and_the_whole_logo(
     visit: Visit, facts: dict[str, Any], collectors_cookies: Any, path: str
 ) -> None:

@@ -27,6 +27,8 @@ from winecellar.config.completion import complete_settings
 from winecellar.config.task_backends import site_backends
 from winecellar.schedule import SCHEDULE
 
+pytestmark = pytest.mark.labels
+
 
 @pytest.fixture
 def montrose(db):
