@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 from django.contrib.auth.models import Permission
+from django.core.management import CommandError, call_command
 from django.test import Client
 from django.utils import timezone
 
@@ -146,8 +147,6 @@ def test_an_incident_about_purchases_links_to_their_page_and_runbook(unclear: Pu
 
 
 def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserved(provider: PaymentServer) -> None:
-    from django.core.management import CommandError, call_command
-
     item = stock(5)
     buy(buyer(provider), item, 3)
     client = operator("change_stockitem", "view_stockitem", "add_stockitem")
@@ -174,6 +173,12 @@ def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserv
     ):
         with pytest.raises(CommandError, match=why):
             call_command("set_stock", *wrong)
+
+
+def test_the_command_counts_a_single_bottle_in_the_singular(capsys: pytest.CaptureFixture[str]) -> None:
+    item = stock(2)
+    call_command("set_stock", item.merchant_id, item.wine_id, "1", "154.00")
+    assert ": 1 bottle at USD 154.00" in capsys.readouterr().out
 
 
 def test_shipping_costs_can_be_typed_with_a_sign_that_is_clear() -> None:
