@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from alerts import services
 from alerts.models import Alert
-from jobs.testing import run_job
+from jobs.testing import run_job, run_pending
 from pricing.corrections.services import merge
 from tests.helpers.alerts.market import ask, set_rates
 from tests.helpers.alerts.simulation import SiteClock
@@ -24,6 +24,7 @@ def let_pass(db, monkeypatch):
     set_rates()
 
     def let_pass(days):
+        run_pending("price-history")  # in the soak's order it may lag, but on a real site never for days
         clock.now += timedelta(days=days)
         run_job("alert-snoozes")
 
