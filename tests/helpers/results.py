@@ -1,4 +1,4 @@
-"""Stores the duration and the outcome of each test, the dearest first: `pytest --results=FILE`.
+"""Stores the duration and the outcome of each test, the slowest first: `pytest --results=FILE`.
 
 A pytest plugin, which tests/conftest.py loads. tests/tools/run.py reads the failures from that file.
 """
