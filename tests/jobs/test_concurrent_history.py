@@ -59,7 +59,7 @@ def worker(seed: int, partitions: PartitionTracker, done: Callable[[], bool], co
 
     def handler(messages: Sequence[Message]) -> None:
         fate = source.random()
-        if fate < 0.03:
+        if fate < 0.03 or not counts["deaths"]:
             counts["deaths"] += 1
             connection.connection.close()
             raise OperationalError("the session is gone")
@@ -85,7 +85,7 @@ def worker(seed: int, partitions: PartitionTracker, done: Callable[[], bool], co
     connection.close()
 
 
-def run_history(settings: Any, keys: int) -> dict[str, int]:
+def run_history(settings: Any, keys: int) -> Counter[str]:
     settings.RETRY_BACKOFF_BASE = timedelta(milliseconds=20)
     settings.MAX_RECEIVES = 1_000  # crashes and pauses are frequent here; what is tested is order, not dead-lettering
     with connection.cursor() as cursor:
@@ -121,7 +121,8 @@ def run_history(settings: Any, keys: int) -> dict[str, int]:
     with connection.cursor() as cursor:
         cursor.execute("DROP TABLE test_key")
     names = ("published", "effects", "duplicates", "lost", "inversions")
-    return {**dict(zip(names, history, strict=True)), **counts}
+    counts.update(dict(zip(names, history, strict=True)))
+    return counts
 
 
 @pytest.mark.slow
@@ -132,9 +133,9 @@ def test_every_keys_effects_are_in_publication_order_once_and_none_is_lost(
     queue_db: None, settings: Any, keys: int
 ) -> None:
     history = run_history(settings, keys)
-    print(history)
     assert history["published"] == MESSAGES
     assert (history["duplicates"], history["lost"], history["inversions"]) == (0, 0, 0)
+    # A long transaction anywhere on the server can keep all marks from moving. The next test does not depend on that.
     assert history["passed by a mark"] == 0, "for that worker they are not there any more"
     assert history["deaths"] > 0
     assert not DeadLetter.objects.exists()
