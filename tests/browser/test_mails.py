@@ -106,6 +106,7 @@ MAILS: dict[str, Callable[[], str]] = {
 }
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(3)
 @pytest.mark.parametrize("name", MAILS)
 def test_every_email_fits_a_phone(browser: Browser, name: str) -> None:

@@ -248,6 +248,7 @@ def faults(page: Page) -> list[str]:
     return list(found)
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(2)
 @pytest.mark.parametrize("at", PAGES, ids=str)
 @pytest.mark.labels
@@ -285,6 +286,7 @@ def test_a_wide_screen_shows_two_columns_apart_the_menu_in_one_line_and_the_whol
     assert (columns, between, lines, logo) == (2, "40px", 1, 20)
 
 
+@pytest.mark.expensive
 def test_the_faults_would_be_found(visit: Visit) -> None:
     page = visit()
     page.goto("/")
@@ -316,6 +318,7 @@ def test_a_phone_has_four_tabs_and_the_first_alert_on_its_first_screen(visit: Vi
     assert prices["y"] + prices["height"] < tabs[0]["y"]
 
 
+@pytest.mark.expensive
 def test_the_cellar_shows_four_wines_on_a_phone_and_sorts_at_both_widths(visit: Visit, collectors_cookies: Any) -> None:
     page = visit(storage_state=collectors_cookies, viewport={"width": 390, "height": 844}, java_script_enabled=False)
     page.goto("/cellar")

@@ -417,7 +417,7 @@ def test_every_alarm_has_a_scenario():
     assert SCENARIOS.keys() == all_alarms().keys() - TURNED_OFF
 
 
-@pytest.mark.cases(4)
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("alarm", soak.choose(list(SCENARIOS), 12))
@@ -458,7 +458,7 @@ def status(*arguments):
     return output.getvalue()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_hot_partition_of_two_is_named_everywhere_also_when_it_is_late(site, request):
     site.step()
     one_wine_has_many_prices(site, request)

@@ -43,6 +43,7 @@ def test_a_scheduler_that_is_never_started_is_noticed(site):
     assert [email.subject for email in site.emails] == ["No scheduler is running"]
 
 
+@pytest.mark.expensive
 def test_a_restart_does_not_excuse_a_job_that_never_completes(site):
     site.runs.failing.add("value-cellars")
     site.step()

@@ -19,7 +19,7 @@ MOST_INPUTS = {"workbook sheet": WORKBOOKS, "catalogue workbook": WORKBOOKS, "ce
 COMPRESSED = {"catalogue gzip", "catalogue workbook"}
 
 
-@pytest.mark.cases(6)
+@pytest.mark.cases(2)
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("target", TARGETS, ids=lambda target: target.name)

@@ -140,6 +140,7 @@ def test_an_unknown_command_is_named(installed: Installed) -> None:
     assert refused.stdout == "Unknown command “dmeo”. Run winecellar --help to see the commands.\n"
 
 
+@pytest.mark.expensive
 def test_data_is_in_the_users_folder_unless_told_otherwise(installed: Installed) -> None:
     shown = installed.run("demo", "--help", COLUMNS="500").stdout
     (default,) = re.findall(r"--dir DIR .*\(default: (.+)\)", shown)

@@ -26,7 +26,7 @@ def limited_url() -> Iterator[str]:
 
 
 @pytest.mark.cases(1)
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("command", ["pytest", "pytest -n 2", "tests.tools.run"])
 def test_a_role_that_is_no_superuser_is_told_before_the_first_test(limited_url, command):
     some_tests = "tests/repo/test_spelling.py"

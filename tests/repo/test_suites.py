@@ -91,6 +91,7 @@ def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: str) -> 
     assert with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite)) == expected.split()
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [

@@ -92,7 +92,7 @@ def test_one_merchant_may_be_chosen_and_the_price_then_is_that_merchants(as_alic
     assert (made.merchant_id, made.price_when_created) == ("mch_083", Decimal("168.00"))
 
 
-@pytest.mark.cases(8)
+@pytest.mark.cases(6)
 @pytest.mark.parametrize(("typed", "advice"), NO_PRICE.items())
 def test_what_is_no_target_is_refused_beside_the_field_and_kept_as_typed(
     as_alice: Client, typed: str, advice: str

@@ -307,6 +307,7 @@ def test_an_action_for_several_alerts_is_done_at_once_and_can_be_undone(
     assert "There is nothing to undo." in Page(as_alice.post("/alerts/undo", follow=True).content.decode()).words
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("alerts", [[], ["x"], ["99999999999999999999"], ["-1"], ["१"]])
 def test_without_a_selected_alert_an_error_says_so(as_alice: Client, alerts: list[str]) -> None:
     kept = alert("150")
@@ -325,6 +326,7 @@ def test_an_unknown_action_does_nothing(as_alice: Client) -> None:
 # --- One alert ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("state", "sentence"),
     [
@@ -471,7 +473,7 @@ def test_the_form_shows_the_alert_and_what_is_changed_is_checked_anew(as_alice: 
 
 
 @pytest.mark.slow
-@pytest.mark.cases(6)
+@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("typed", "field"),
     [

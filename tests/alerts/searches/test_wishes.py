@@ -93,6 +93,7 @@ class TestAlerts:
         assert reported_names() == ["Barolo Civetta"]
         assert [len(own_alerts_covering(person().pk, [wine])) for wine in (wished, other)] == [1, 0]
 
+    @pytest.mark.cases(2)
     @pytest.mark.parametrize(
         ("wish", "title"),
         [

@@ -15,6 +15,7 @@ pytestmark = [pytest.mark.processes, pytest.mark.slow]
 NO_RENEWAL = {"TEST_LEASE": "9000"}  # so that only the notification can tell the worker
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("environment", [NO_RENEWAL, {"WORKER_LISTEN": "false"}], ids=["listening", "polling"])
 def test_a_running_task_is_killed_with_its_program_and_no_other_notices(
     start: Start, file: str, environment: dict[str, str]

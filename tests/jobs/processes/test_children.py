@@ -157,6 +157,7 @@ def test_a_task_finishes_although_systemd_sends_sigterm_to_every_process(start: 
     assert worker.wait(timeout=WAIT_TIMEOUT) == 0
 
 
+@pytest.mark.expensive
 def test_a_child_keeps_its_connection_but_no_state_and_is_replaced_at_its_limits(start: Start) -> None:
     start("single", "--max-tasks=8", "--max-memory=100", TEST_IDLE="600")
 
@@ -222,6 +223,7 @@ def test_a_receiver_finds_the_stored_result_and_the_context_of_its_task(start: S
     assert notes(file, 2) == ["SUCCESSFUL alice None", "FAILED mallory <class 'ValueError'>"]
 
 
+@pytest.mark.expensive
 def test_tasks_that_were_claimed_ahead_go_to_another_worker_when_one_turns_out_slow(start: Start, file: str) -> None:
     with transaction.atomic():
         results = enqueue_quick(file, range(200))

@@ -56,6 +56,7 @@ def check_once(sandbox: Sandbox, acknowledged: list[str]) -> None:
     assert sandbox.execute("SELECT count(*) FROM jobs_deadletter") == [(0,)]
 
 
+@pytest.mark.expensive
 @pytest.mark.sampled
 def test_workers_resume_after_postgres_was_stopped(sandbox: Sandbox, processes: Processes) -> None:
     worker(processes, sandbox)

@@ -24,7 +24,7 @@ def gate(tmp_path):
     made.open()
 
 
-@pytest.mark.cases(2)
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(
     ("type_", "options"), [("do_outside", []), ("do_loosely", []), ("do_outside", ["--unsupervised"])]
 )

@@ -78,6 +78,7 @@ def test_a_statement_ends_with_a_crash_a_cancellation_and_an_error_that_abandons
     wait_until(lambda: not blocked(), what="the statement ends")
 
 
+@pytest.mark.expensive
 @pytest.mark.usefixtures("locked_row")
 def test_a_statement_has_ended_when_a_stopping_worker_has_given_its_task_back(
     start: Start, processes: Processes

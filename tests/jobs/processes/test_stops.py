@@ -106,6 +106,7 @@ with override_settings(JOBS_WORKER_GRACE=timedelta(0), JOBS_WORKER_WATCHDOG=time
 """
 
 
+@pytest.mark.expensive
 def test_a_program_that_outlasts_the_stop_is_killed(processes: Processes):
     supervisor = processes.start("-c", DEAF)
     wait_until(lambda: "deaf" in processes.log(supervisor), what="the program runs")

@@ -21,6 +21,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, py
 LIKE_MACOS = {"PYTHONPATH": str(ROOT / "tests" / "like_macos"), "new": True}
 
 
+@pytest.mark.expensive
 def test_a_worker_runs_tasks_and_kills_them_with_their_programs(start: Start, file: str, processes: Processes) -> None:
     worker = start("hasty", "--unsupervised", **LIKE_MACOS)
     large = tasks.identify.using(backend="hasty").enqueue(100_000)

@@ -105,6 +105,7 @@ def processes_in(folder: Path) -> list[int]:
     return pids
 
 
+@pytest.mark.expensive
 def test_started_twice_it_runs_each_task_and_each_slot_once(project):
     query(
         "UPDATE jobs_job SET first_seen_at = now() - interval '367 days', noted_until = now() - interval '367 days'"
@@ -161,5 +162,6 @@ def test_a_killed_reloader_leaves_no_process(project):
         wait_until(lambda: not processes_in(project.folder), what="the other processes have ended")
 
 
+@pytest.mark.expensive
 def test_flags_that_contradict_each_other_are_refused(project):
     assert "cannot be combined" in project.manage("run_worker", "--with-scheduler", "--until-empty", code=1)

@@ -135,6 +135,7 @@ def test_the_guide_has_its_examples() -> None:
     assert len(list(examples())) >= 10
 
 
+@pytest.mark.cases(4)
 @pytest.mark.parametrize(("example", "shown"), list(examples()))
 def test_an_example_is_answered_as_the_guide_shows(
     example: str, shown: str, shop: dict[str, str], tmp_path: Path

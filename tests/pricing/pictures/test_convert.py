@@ -78,7 +78,7 @@ def test_a_file_that_cannot_be_shown_is_refused_with_a_reason(data: bytes, reaso
         convert(data)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_largest_picture_is_converted_within_the_limit_on_memory_and_refused_beyond_it(monkeypatch) -> None:
     photo, target = Image.new("RGBA", (5_000, 8_000)), io.BytesIO()
     photo.paste((80, 10, 30, 255), (2_000, 500, 3_000, 7_500))

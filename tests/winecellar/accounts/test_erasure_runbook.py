@@ -24,7 +24,7 @@ journalctl() { while [ "$1" != -u ]; do shift; done; case $UNIT.service in $2 | 
 
 
 @pytest.mark.cases(1)
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("unit", ["winecellar", "winecellar-web"])
 def test_the_commands_erase_the_accounts_that_the_log_names(unit: str, tmp_path: Path) -> None:
     assert (settings.BASE_DIR / f"deploy/systemd/{unit}.service").exists()

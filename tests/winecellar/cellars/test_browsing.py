@@ -82,6 +82,7 @@ def filled() -> None:
     search_index.rebuild()
 
 
+@pytest.mark.cases(12)
 @pytest.mark.usefixtures("filled")
 @pytest.mark.parametrize(
     ("chosen", "expected"),

@@ -37,7 +37,7 @@ class Workers:
         return False
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize("messages", [8, pytest.param(broken_release.MESSAGES, marks=pytest.mark.soak)])
 def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.MonkeyPatch, messages: int) -> None:
     monkeypatch.setattr("winecellar.demo.incident.walkthrough.MESSAGES", messages)

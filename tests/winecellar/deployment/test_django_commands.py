@@ -131,7 +131,7 @@ def real_runserver(log: Path, *options: str, **variables: str) -> Iterator[Calla
         databases.drop(name)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.processes
 @pytest.mark.parametrize(
     ("variables", "has_link"),

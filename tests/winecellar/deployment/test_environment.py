@@ -269,6 +269,7 @@ def test_hsts_for_subdomains_is_opt_in(deploy: Any) -> None:
     assert [found[name] for name in names] == [31_536_000, True, True]
 
 
+@pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "command",

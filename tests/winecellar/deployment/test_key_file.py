@@ -139,7 +139,7 @@ def test_an_empty_file_or_a_folder_that_cannot_be_written_is_named(folder: Path)
         key_file.use_own_key()
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_site_that_others_can_reach_starts_with_the_key_that_it_makes(folder: Path) -> None:
     variables = {**os.environ, "SITE_URL": "http://cellar.example:8000"}
     del variables["SECRET_KEY"]

@@ -75,7 +75,7 @@ def frozen(pid: int) -> Iterator[None]:
         os.kill(pid, signal.SIGCONT)
 
 
-@pytest.mark.cases(2)
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("text", ["PID\n{rest}", "PID", "", "\0" * 80, "9" * 30 + "\n{rest}"])
 def test_it_starts_whatever_the_lock_files_say(cluster, bystander, text):
     cut_power(cluster, leaving=text.replace("PID", str(bystander.pid)))

@@ -104,6 +104,7 @@ def dump(path: Path, *options: str, url: str = "") -> str:
     return str(path)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("role", ["owner", pytest.param("", id="superuser", marks=pytest.mark.soak)])
 def test_a_restore_brings_back_the_data_and_the_rights(site: Site, role: str) -> None:
     site.make_roles()
@@ -121,7 +122,7 @@ def test_a_restore_brings_back_the_data_and_the_rights(site: Site, role: str) ->
     assert f"Saved {copy}." in report
 
 
-@pytest.mark.soak
+@pytest.mark.expensive
 def test_a_restore_can_be_undone_and_its_safety_copy_is_not_the_newest_backup(site: Site) -> None:
     before, path = site.ask(OBJECTS), site.back_up()
     site.ask("UPDATE pricing_merchant SET name = 'later'")
@@ -132,6 +133,7 @@ def test_a_restore_can_be_undone_and_its_safety_copy_is_not_the_newest_backup(si
     assert site.ask(OBJECTS) == before
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(
     ("damage", "error"),
     [
@@ -193,7 +195,7 @@ def test_an_empty_or_damaged_database_does_not_block_a_restore(site: Site, state
 @pytest.mark.soak
 @pytest.mark.parametrize(
     "release",  # tests/released/ migrates each of them in CI
-    [RELEASES[0], *(pytest.param(each, marks=pytest.mark.expensive) for each in RELEASES[1:-1]), RELEASES[-1]],
+    [*(pytest.param(each, marks=pytest.mark.expensive) for each in RELEASES[:-1]), RELEASES[-1]],
 )
 def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, tmp_path: Path) -> None:
     site.make_roles()
@@ -224,7 +226,6 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
 
 
 @pytest.mark.expensive
-@pytest.mark.soak
 def test_the_check_restores_into_a_temporary_database_and_says_what_to_grant(site: Site) -> None:
     site.make_roles()
     site.run("shell", "-c", "User.objects.create_user(email='a@cellar.example')")
@@ -285,6 +286,7 @@ def test_anything_but_a_whole_winecellar_dump_is_refused(not_loading: Mock, tmp_
     not_loading.assert_not_called()
 
 
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_a_restore_takes_the_newest_backup_and_asks_for_confirmation(
     not_loading: Mock, settings: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -333,7 +335,7 @@ def test_only_erased_accounts_are_listed_and_not_others_with_their_number() -> N
     assert erasures.find_returned_accounts(erasures.read_erasures()) == [returns.pk], "a second restore lists it again"
 
 
-@pytest.mark.soak
+@pytest.mark.expensive
 def test_the_printed_command_repeats_the_erasures(site: Site) -> None:
     create = "for name in 'ab': User.objects.create_user(email=f'{name}@cellar.example')"
     site.run("shell", "-c", create)

@@ -64,7 +64,7 @@ def test_all_that_the_migrations_create_is_known_to_be_ours(site: Site) -> None:
     assert (inventory.others, inventory.other_apps) == ([], set())
 
 
-@pytest.mark.promise
+@pytest.mark.expensive
 def test_a_second_site_in_an_odd_schema_is_migrated_saved_and_restored_beside_the_first(site: Site) -> None:
     second = in_schema(as_role(site), ODD)
     site.ask(f"CREATE SCHEMA {ODD} AUTHORIZATION {ROLE}")
@@ -110,6 +110,7 @@ def test_locks_and_channels_are_the_released_ones_in_public_and_differ_elsewhere
     assert len(found) == 6
 
 
+@pytest.mark.expensive
 @pytest.mark.django_db
 def test_the_doctor_takes_no_other_schema_for_ours() -> None:
     execute("CREATE SCHEMA other; CREATE TABLE other.jobs_delivery (n int) WITH (autovacuum_enabled = off)")
@@ -118,7 +119,7 @@ def test_the_doctor_takes_no_other_schema_for_ours() -> None:
     assert fetch_value(database.VACUUMED_OFTEN, [database.QUEUE])
 
 
-@pytest.mark.promise
+@pytest.mark.expensive
 def test_roles_backup_and_restore_leave_another_program_in_the_same_schema_alone(site: Site, tmp_path: Path) -> None:
     other = as_role(site)
     site.ask(f"GRANT CREATE ON SCHEMA public TO PUBLIC; CREATE SCHEMA closed AUTHORIZATION {ROLE}")
@@ -137,6 +138,7 @@ def test_roles_backup_and_restore_leave_another_program_in_the_same_schema_alone
     assert other.ask("SELECT jobs_count(), (SELECT count(*) FROM later)") == [(1, 0)]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     ("statements", "error"),
@@ -165,6 +167,7 @@ def test_the_copy_of_a_site_that_lacks_a_table_is_not_offered_for_undoing(site: 
     assert "It cannot undo the restore" in site.run("restore", "--no-input")
 
 
+@pytest.mark.expensive
 @needs_pgbouncer
 @pytest.mark.django_db
 @pytest.mark.parametrize(

@@ -37,6 +37,7 @@ def unused_because() -> str:
     return only.unused_because
 
 
+@pytest.mark.expensive
 def test_a_replica_that_is_down_is_tried_once_and_then_left_alone(
     replica: Standby, stranger: Client, look: Look, settings: Any
 ) -> None:
@@ -66,6 +67,7 @@ def test_a_replica_that_was_restarted_is_met_with_a_new_connection(
     assert look(stranger, "/wines/wn_4417").on_replica
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("visitor", ["as_alice", "stranger"])
 def test_a_page_falls_back_to_the_primary_when_the_replica_dies(
     replica: Standby, look: Look, visitor: str, request: pytest.FixtureRequest
@@ -112,6 +114,7 @@ def test_an_error_of_the_primary_is_not_held_against_the_replica(
     assert unused_because() == ""
 
 
+@pytest.mark.expensive
 def test_a_frozen_replica_is_not_waited_for(replica: Standby, stranger: Client, look: Look, settings: Any) -> None:
     assert look(stranger, "/wines/wn_4417").on_replica
     settings.REPLICA_ANSWER_TIME = timedelta(seconds=0.2)

@@ -66,6 +66,7 @@ def test_migrate_adds_a_queue(lagging, settings):
     assert Subscription.objects.filter(name="tasks-emails").exists()
 
 
+@pytest.mark.expensive
 def test_a_pause_shows_at_once(lagging):
     lines = manage("subscriptions", "pause", "tasks-default").splitlines()
     assert ["tasks-default", "paused"] in [line.split()[:2] for line in lines]
