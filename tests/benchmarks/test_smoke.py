@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.benchmarks import backlog, catalogue, measure, report, scenarios, server, tasks
+from tests.benchmarks import backlog, catalogue, measure, report, scenarios, server, tasks, waiting
 from tests.benchmarks.scenarios import QUICK, Bench
 from tests.benchmarks.systems import OURS, SYSTEMS
 from winecellar.embedded_postgres import ROOT
@@ -78,3 +78,13 @@ def test_a_small_catalogue_is_taken_and_the_rows_that_were_changed_are_those_tha
     assert min(taken["rows_per_second"], taken["cpu"], plain) > 0
     assert server_cpu >= 0
     assert not catalogue.exists(catalogue.DATABASE)
+
+
+@pytest.mark.parametrize("kind", waiting.KINDS)
+def test_other_tasks_are_timed_beside_those_that_wait(kind: str) -> None:
+    measure.prepare(waiting.OURS)
+    cost = waiting.run_case(waiting.OURS, kind, 20, seconds=1)
+    assert len(cost.start_ms) == 2
+    assert cost.wal_kb > 0
+    server.drop("bench-waiting")
+    server.drop("bench-waiting-empty")

@@ -28,7 +28,7 @@ DATABASES = {
 }
 if "BENCH_PROXY_PORT" in os.environ:
     DATABASES["default"] |= {"HOST": "127.0.0.1", "PORT": os.environ["BENCH_PROXY_PORT"]}
-TASKS = {"default": {"BACKEND": _backend}}
+TASKS = {"default": {"BACKEND": _backend, "QUEUES": os.environ.get("BENCH_QUEUES", "default").split()}}
 if _app == "jobs" and "BENCH_THREADS" in os.environ:
     TASKS["default"]["OPTIONS"] = {"THREADS": int(os.environ["BENCH_THREADS"])}
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
