@@ -31,6 +31,7 @@ from jobs.task_list import selectors, store, texts
 from jobs.task_list.filters import NameAndQueue, TaskFilter
 from jobs.task_list.services import TASK_ACTIONS, TaskAction, TaskRequest
 from jobs.task_list.store import ListedStatus, ListedTask, ListPosition
+from jobs.tasks import one_at_a_time
 
 SECONDS_PER_REQUEST = 3.0  # then the page shows the progress, and asks for the rest
 TIME_INPUT = forms.TextInput({"type": "datetime-local", "step": 1})
@@ -144,6 +145,8 @@ class TaskAdmin(QueueAdmin):
             task=task,
             times=_list_times(task),
             arguments=texts.format_arguments(task.body),
+            key=texts.format_key(task.body) if task.awaited_key else "",
+            key_holder=one_at_a_time.find_running(task.awaited_key) if task.awaited_key else None,
             return_value=texts.format_return_value(task.return_value),
             errors=[(texts.name_error(error), texts.format_traceback(error)) for error in task.errors],
             dead_letter=selectors.find_dead_letters(tasks).get(task.event_id),

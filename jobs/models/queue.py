@@ -121,6 +121,7 @@ class Delivery(models.Model):
     available  `visible_at` has passed
     in-flight  deleted in an open transaction; for external side effects: leased, with `visible_at` in the future
     waiting    for a retry or a delay: not leased, with `visible_at` in the future
+    parked     due, but `waits_for_key`: another call with its key is running
     suspect    leased, but `visible_at` has passed: its worker died
 
     Deliveries are taken in the order of their ids. Claims do not see `delayed` ones (jobs/queue/delays.py).
@@ -142,6 +143,7 @@ class Delivery(models.Model):
     delayed = models.BooleanField(db_default=False)
     priority = models.SmallIntegerField(null=True, help_text="Only tasks have one.")
     waits_for_key = models.BooleanField(null=True)  # see jobs/queue/parking.py
+    due_at = models.DateTimeField(null=True)  # what `visible_at` was before the last lease
 
     class Meta:
         managed = False

@@ -50,7 +50,7 @@ FROM locked, marker;
 WITH delays AS MATERIALIZED (
     SELECT (
         SELECT visible_at FROM jobs_delivery
-        WHERE (subscription_id::int << 15 | part) = %(number)s AND delayed ORDER BY visible_at LIMIT 1
+        WHERE (subscription_id::int << 15 | part) = %(number)s AND delayed ORDER BY waits_for_key, visible_at LIMIT 1
     ) IS NOT NULL AS exist
 ),
 -- 2. Reads the oldest deliveries, unless the subscription is paused.
@@ -160,11 +160,11 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
            'marker', CASE WHEN batch.count > 0 THEN setval(
                %(marker_sequence)s::text::regclass, (batch.last & %(id_mask)s) << %(worker_bits)s | %(worker_number)s
            ) END,
-           -- Restores the planner's settings, for the handler.
+           -- Restores the planner's settings, for the handler. NULL stands for the project's own value.
            'planner', ARRAY[
-               set_config('enable_seqscan', 'on', true), set_config('enable_bitmapscan', 'on', true),
-               set_config('enable_hashjoin', 'on', true), set_config('enable_mergejoin', 'on', true),
-               set_config('enable_sort', 'on', true), set_config('plan_cache_mode', 'auto', true)
+               set_config('enable_seqscan', NULL, true), set_config('enable_bitmapscan', NULL, true),
+               set_config('enable_hashjoin', NULL, true), set_config('enable_mergejoin', NULL, true),
+               set_config('enable_sort', NULL, true), set_config('plan_cache_mode', NULL, true)
            ]
        )::text AS scan
 FROM first,

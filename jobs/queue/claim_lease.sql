@@ -69,6 +69,7 @@ token AS MATERIALIZED (
 claimed AS (
     UPDATE jobs_delivery d
     SET visible_at = clock_timestamp() + %(lease)s * interval '1 second',
+        due_at = d.visible_at,
         lease_token = token.value,
         receive_count = d.receive_count + 1,
         first_received_at = coalesce(d.first_received_at, clock_timestamp()),

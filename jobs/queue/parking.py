@@ -1,20 +1,26 @@
 """Parks the deliveries that wait for their key to become free, and wakes them one at a time.
 
-A parked delivery is delayed, so claims do not read it. It also comes back by itself after a while, in case its wake-up
-never comes. jobs/tasks/one_at_a_time.py decides when a key is free.
+A parked delivery is `delayed`, so claims do not read it, and `waits_for_key`, so polls do not release it. Nothing
+writes to it until it is woken. Its `visible_at` stays the time when it became due, so the metrics count it as waiting.
+jobs/tasks/one_at_a_time.py decides when a key is free.
 """
 
 from __future__ import annotations
 
 from django.db import transaction
 
-from jobs.lib.database import fetch_in_index_order, fetch_tuples, fetch_value
+from jobs.lib.database import fetch_in_index_order, fetch_tuples
 from jobs.messages import Message
 from jobs.queue import Partition, delays, routing
 from jobs.queue.notifications import notify_workers
 
-LONGEST_SECONDS = 60
+KEY_PREFIX = "one-at-a-time:"  # of the keys that can be waited for
 WINDOW = 5_000  # how many of the following deliveries are searched for the same key
+
+# Two indexes begin with this column: that of the parked deliveries, and that of the leased ones with such a key.
+KEY_HASH = "hashtextextended(key, subscription_id)"
+PARKED = "jobs_delivery WHERE delayed AND waits_for_key"
+LEASED = f"jobs_delivery WHERE lease_token IS NOT NULL AND key ^@ '{KEY_PREFIX}'"
 
 FIND_PARTITION = f"""
 SELECT id, {routing.partition_of("%(key)s", partitions="partitions")}
@@ -27,21 +33,16 @@ def find_partition(command: Message) -> Partition:
     return Partition(*row)
 
 
-# No index has the event id, but leased deliveries are at the front.
-IS_LEASED = """
-SELECT (SELECT id FROM jobs_delivery
-        WHERE subscription_id = %(subscription)s AND part = %(part)s
-          AND event_id = %(event_id)s AND lease_token IS NOT NULL
-        ORDER BY id LIMIT 1) IS NOT NULL
-"""
+FIND_LEASED = f"SELECT event_id FROM {LEASED} AND {KEY_HASH} = hashtextextended(%(key)s, %(subscription)s)"  # noqa: S608
 
 
-def is_leased(partition: Partition, event_id: str) -> bool:
-    """Returns whether a worker has this event's delivery, or had it when it died."""
-    return bool(fetch_value(IS_LEASED, {**partition._asdict(), "event_id": event_id}))
+def is_leased(partition: Partition, key: str, event_id: str) -> bool:
+    """Returns whether a worker has the delivery of this key and event, or had it when it died."""
+    return (event_id,) in fetch_in_index_order(FIND_LEASED, {"subscription": partition.subscription, "key": key})
 
 
-# Without the followers, workers would have to claim each of them before they got to another key.
+# Without the followers, workers would have to claim each of them before they got to another key. The claim of the
+# first one was no attempt, so its times are set back.
 PARK = f"""
 WITH following AS MATERIALIZED (
     SELECT id, key FROM jobs_delivery
@@ -49,7 +50,9 @@ WITH following AS MATERIALIZED (
 ),
 parked AS (
     UPDATE jobs_delivery
-    SET waits_for_key = true, delayed = true, visible_at = clock_timestamp() + interval '{LONGEST_SECONDS} s'
+    SET waits_for_key = true, delayed = true,
+        visible_at = CASE id WHEN %(id)s THEN coalesce(due_at, visible_at) ELSE visible_at END,
+        first_received_at = CASE WHEN receive_count > 0 OR failures IS NOT NULL THEN first_received_at END
     WHERE ctid = ANY (ARRAY(
         SELECT ctid FROM jobs_delivery
         WHERE subscription_id = %(subscription)s AND part = %(part)s AND lease_token IS NULL
@@ -68,20 +71,43 @@ def park(partition: Partition, message: Message) -> None:
     fetch_in_index_order(PARK, parameters)
 
 
-# Delayed deliveries have an index by the hash of their key.
 WAKE = """
-UPDATE jobs_delivery SET waits_for_key = NULL, delayed = false, visible_at = clock_timestamp()
-WHERE ctid = (
-    SELECT ctid FROM jobs_delivery
-    WHERE hashtextextended(key, subscription_id) = hashtextextended(%(key)s, %(subscription)s)
-      AND delayed AND waits_for_key AND key = %(key)s
-    ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED
-)
-RETURNING id
+UPDATE jobs_delivery SET waits_for_key = NULL, delayed = false, visible_at = least(visible_at, clock_timestamp())
+WHERE ctid = ANY (ARRAY({places}))
+RETURNING subscription_id, part
 """
+MOST_URGENT = f"""
+SELECT ctid FROM {PARKED} AND {KEY_HASH} = {{key_hash}} ORDER BY priority DESC, id LIMIT 1 FOR UPDATE SKIP LOCKED
+"""  # noqa: S608
+WAKE_NEXT = WAKE.format(places=MOST_URGENT.format(key_hash="hashtextextended(%(key)s, %(subscription)s)"))
 
 
 def wake_next(partition: Partition, key: str) -> None:
-    """Makes the oldest parked delivery of a key available, if there is one."""
-    if fetch_in_index_order(WAKE, {"subscription": partition.subscription, "key": key}):
+    """Makes the most urgent parked delivery of a key available, if there is one. Among equals, the oldest."""
+    if fetch_in_index_order(WAKE_NEXT, {"subscription": partition.subscription, "key": key}):
         transaction.on_commit(lambda: notify_workers([partition]))
+
+
+# Reads one parked delivery of each key. With this order, only the index of the parked ones can be used.
+FIRST_LINE = f"""
+SELECT {KEY_HASH} AS key_hash, subscription_id FROM {PARKED} {{after}} ORDER BY {KEY_HASH}, priority DESC, id LIMIT 1
+"""  # noqa: S608
+UNATTENDED = f"""
+WITH RECURSIVE line AS (
+    ({FIRST_LINE.format(after="")})
+    UNION ALL
+    SELECT next.* FROM line, LATERAL ({FIRST_LINE.format(after=f"AND {KEY_HASH} > line.key_hash")}) next
+)
+SELECT ({MOST_URGENT.format(key_hash="line.key_hash")}) FROM line
+WHERE (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = line.subscription_id)
+  AND (SELECT id FROM {LEASED} AND {KEY_HASH} = line.key_hash LIMIT 1) IS NULL
+"""  # noqa: S608
+WAKE_UNATTENDED = WAKE.format(places=UNATTENDED)
+
+
+def wake_unattended() -> None:
+    """Wakes the next delivery of each key for which no worker has one, as after a cancellation. Polls find them.
+
+    If the key has a woken delivery already, one of the two is parked again.
+    """
+    fetch_in_index_order(WAKE_UNATTENDED, {})

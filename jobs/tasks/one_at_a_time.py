@@ -2,6 +2,7 @@
 
 A call takes its key in the transaction that notes its start, and has it for as long as it is running. So whatever ends
 the attempt frees the key too. A call that finds its key in use is parked, and the end of each attempt wakes the next.
+A cancelled call wakes none, so workers also look for such keys now and then (`parking.wake_unattended`).
 
 Guarantee: all three steps lock the key's row first. So two calls never both find it free, and no call is parked just
 after the last wake-up.
@@ -21,7 +22,7 @@ from jobs.queue import parking
 from jobs.tasks.uniqueness import LOCK_KEY, TAKE_KEY
 
 # The message's key begins with this. That keeps it apart from the unique keys, whose table it shares.
-PREFIX = "one-at-a-time:"
+PREFIX = parking.KEY_PREFIX
 FIND_RUNNING = """
 SELECT event_id FROM jobs_task_result
 WHERE event_id = (SELECT event_id FROM jobs_task_unique_key WHERE key = %s) AND status = 'RUNNING'
@@ -74,11 +75,16 @@ def passing_keys_on(messages: Sequence[Message]) -> Iterator[None]:
         pass_keys_on(messages)
 
 
+def find_running(key: str) -> str | None:
+    """Returns the event id of the call that has taken this key last, if its result says that it is running."""
+    return next((event_id for (event_id,) in fetch_tuples(FIND_RUNNING, [key])), None)
+
+
 def _lock_and_find_running(message: Message) -> str | None:
     """Locks a call's key until the commit, and returns the event id of the call that has it."""
     execute(LOCK_KEY, [message.key])
-    for (event_id,) in fetch_tuples(FIND_RUNNING, [message.key]):
-        # A result can be left running without a worker, as when its subscription was removed.
-        if parking.is_leased(parking.find_partition(message), event_id):
-            return str(event_id)
+    event_id = find_running(message.key)
+    # A result can be left running without a worker, as when its subscription was removed.
+    if event_id and parking.is_leased(parking.find_partition(message), message.key, event_id):
+        return event_id
     return None

@@ -16,7 +16,7 @@ from jobs.conf import settings
 from jobs.lib.database import Recovery, close_connection
 from jobs.metrics.counters import worker_counters
 from jobs.models import Subscription
-from jobs.queue import Partition, rates
+from jobs.queue import Partition, parking, rates
 from jobs.queue.ready import Poll, poll_queue
 from jobs.queue.starting_marks import Horizon, find_marks, read_horizon
 from jobs.subscriptions import Route
@@ -25,6 +25,7 @@ from jobs.worker.partitions import PartitionTracker
 # Of VISIBILITY_TIMEOUT: how long consumers rely on the thread's last poll. Then they find out for themselves whether
 # the database answers, long before a lease can expire.
 RELY_SHARE = 1 / 6
+UNATTENDED_KEYS_SECONDS = 20  # how often the thread looks for parked tasks that nothing would wake
 NO_LIMITS = Subscription()
 
 
@@ -46,7 +47,7 @@ class Poller:
         """Returns the row with the operator's limits, as of the last poll. None leaves a limit to the route."""
         return self._controls.get(subscription, NO_LIMITS)
 
-    def poll(self, *, now: bool = False, busy: bool = False) -> float:
+    def poll(self, *, busy: bool = False) -> float:
         """Polls if it is due and returns the seconds until the next poll.
 
         `busy`: there is work already, so the poll may be late by one interval.
@@ -54,19 +55,23 @@ class Poller:
         interval = settings.WORKER_POLL_INTERVAL.total_seconds()
         if self.is_drained:
             return interval
-        pause = random.uniform(interval / 2, interval)  # noqa: S311
         with self._lock:
             moment = time.monotonic()
-            if self._relies_until > moment and not (now or self.needs_starting_marks):
+            if self._relies_until > moment and not self.needs_starting_marks:
                 return self._relies_until - moment
             left = self._due - moment
-            if left > (-interval if busy else 0.0) and not now:
+            if left > (-interval if busy else 0.0):
                 return max(left, 0.0)
-            self._due = moment + pause
+            self._due = moment + interval
+        return self.poll_now()
+
+    def poll_now(self) -> float:
+        """Polls, and returns the seconds until the next poll."""
         if self.needs_starting_marks:
             self.apply_limits(poll_queue([], {}))
             self._find_starting_marks()
         poll_together([self])
+        pause = random.uniform(0.5, 1) * settings.WORKER_POLL_INTERVAL.total_seconds()  # noqa: S311
         self._due = time.monotonic() + pause  # counted from here, or a slow database would be polled without a pause
         return pause
 
@@ -102,6 +107,7 @@ class PollThread(threading.Thread):
         super().__init__(name="poller", daemon=True)
         self._pollers = pollers
         self._stopping = stopping
+        self._wake_keys_at = 0.0
 
     def run(self) -> None:
         recovery, pause = Recovery("poller"), 0.0
@@ -118,6 +124,7 @@ class PollThread(threading.Thread):
         """Polls once. After an error the consumers poll at once, since their connections may be broken too."""
         pollers = [poller for poller in self._pollers if not poller.needs_starting_marks]
         try:
+            self._wake_unattended_keys()
             poll_together(pollers)
         except Exception:
             for poller in pollers:
@@ -127,6 +134,11 @@ class PollThread(threading.Thread):
         seconds = RELY_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds()
         for poller in pollers:
             poller.rely_for(seconds)
+
+    def _wake_unattended_keys(self) -> None:
+        if time.monotonic() >= self._wake_keys_at:
+            self._wake_keys_at = time.monotonic() + UNATTENDED_KEYS_SECONDS
+            parking.wake_unattended()
 
 
 def poll_together(pollers: Sequence[Poller]) -> None:

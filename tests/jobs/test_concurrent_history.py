@@ -72,7 +72,7 @@ def worker(seed: int, partitions: PartitionTracker, done: Callable[[], bool], co
     ours = make_consumer("strict", handler, partitions)
     below = "SELECT count(*) FROM jobs_delivery WHERE subscription_id = %s AND part = %s AND id < %s"
     while not done():
-        ours.poller.poll(now=True)
+        ours.poller.poll_now()
         try:
             while not ours.run_once():
                 counts["turns"] += 1

@@ -200,7 +200,7 @@ def test_a_tracker_that_has_moved_on_still_finds_what_was_moved_into_its_partiti
     (consumer,) = group.consumers
 
     def work() -> None:
-        group.poller.poll(now=True)
+        group.poller.poll_now()
         while not consumer.run_once():
             pass
 

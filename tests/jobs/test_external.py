@@ -94,7 +94,7 @@ def pauses(consumer: ExternalConsumer, monkeypatch: pytest.MonkeyPatch) -> list[
 
 
 def step(consumer: ExternalConsumer) -> None:
-    consumer.poller.poll(now=True)
+    consumer.poller.poll_now()
     consumer.run_once()
 
 

@@ -151,4 +151,4 @@ def test_of_many_partitions_each_comes_once_in_a_round_and_workers_do_not_go_in_
 @pytest.mark.django_db
 def test_a_database_slower_than_the_poll_interval_is_still_asked_with_pauses(settings: Any) -> None:
     settings.WORKER_POLL_INTERVAL = timedelta(microseconds=1)
-    assert Poller(PartitionTracker(), {}).poll(now=True) > 0
+    assert Poller(PartitionTracker(), {}).poll() > 0

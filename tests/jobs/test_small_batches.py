@@ -51,7 +51,7 @@ def small_batches(monkeypatch: pytest.MonkeyPatch, *, pauses: bool = True) -> li
     counted: list[bool] = []
     monkeypatch.setattr(SmallBatchPauses, "after", lambda *_: counted.append(True) or 0.0)
     found = []
-    group.poller.poll(now=True)
+    group.poller.poll_now()
     while group.consumers[0].run_once() == 0.0:
         before = len(counted)
         found.append(before > 0)
@@ -84,7 +84,7 @@ def test_waiting_for_a_busy_machine_or_a_slow_disk_is_no_cost(send: Publish, mon
     monkeypatch.setattr("jobs.worker.transactional.consumer.time.thread_time", iter([1.0, 1.25]).__next__)
     (group,) = groups(["strict"], 1, Host(Mode.WORKER))
     send("a")
-    group.poller.poll(now=True)
+    group.poller.poll_now()
     while not costs:
         group.consumers[0].run_once()
     assert costs == [0.25]

@@ -27,7 +27,7 @@ def starting_mark(consumer):
     """Polls until the marks are found. Transactions of other tests on this server can delay that."""
 
     def found():
-        consumer.poller.poll(now=True)
+        consumer.poller.poll_now()
         return not consumer.poller.needs_starting_marks
 
     wait_until(found, what="the starting marks")
@@ -55,7 +55,7 @@ def test_a_publisher_that_commits_after_the_start_is_not_skipped(new_consumer, s
     with elsewhere() as other:
         publisher = Open(other, lambda: late.extend(send("a")))
         early = send("b")
-        new_consumer.poller.poll(now=True)
+        new_consumer.poller.poll_now()
         assert new_consumer.partitions.low_water_marks() == {}
         publisher.end()
     assert starting_mark(new_consumer) == delivery_id(*late)

@@ -111,7 +111,11 @@ def _read_request(tasks: TaskFilter, options: dict[str, Any]) -> TaskRequest:
 
 
 def _describe(task: ListedTask) -> str:
-    status = f"{task.status}, due {utc(task.due_at)}" if task.due_at else task.status
+    status: str = task.status
+    if task.awaited_key:
+        status = f"{task.status} for its key"
+    elif task.due_at:
+        status = f"{task.status}, due {utc(task.due_at)}"
     arguments = texts.format_arguments(task.body)
     shown = arguments if len(arguments) <= 100 else f"{arguments[:99]}…"
     return f"{task.event_id}  {utc(task.enqueued_at)}  {task.queue}  {task.name}({shown})  {status}"

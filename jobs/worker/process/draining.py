@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterable
 from concurrent.futures import Executor
 
-from jobs.queue import Partition
+from jobs.queue import Partition, parking
 from jobs.queue.ready import poll_queue
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.process.groups import ConsumerGroup, groups_for_drain
@@ -26,6 +26,7 @@ def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0, pool: Ex
     first, last = groups_for_drain(names, Host(Mode.DRAIN, pool=pool))
     for group in (*first, *last):
         group.poller.is_drained = True
+    parking.wake_unattended()
     while _run_round(first, deadline) or _run_round(last, deadline):
         pass
     for group in (*first, *last):

@@ -82,7 +82,7 @@ def test_a_side_effect_waits_inside_its_call_and_fewer_run_at_once_afterwards(
             running.append(consumer.executor.count)
             return consumer.applied == count
 
-        group.poller.poll(now=True)
+        group.poller.poll_now()
         wait_until(step)
         return max(running)
 

@@ -65,7 +65,7 @@ def test_a_handler_that_outstays_its_time_limit_is_charged_for_it(send: Any, set
             if lost:
                 consumer.recover()
                 lost = False
-            group.poller.poll(now=True)
+            group.poller.poll_now()
             consumer.run_once()
         except Exception:
             lost = True

@@ -5,18 +5,29 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from jobs.models import DeadLetter, Delivery, TaskRecord
-from jobs.queue import leases, settle
+from jobs import maintenance
+from jobs.conf import settings as queue_settings
+from jobs.incidents.rules.queue import check_queue
+from jobs.incidents.snapshot import read_queue_metrics
+from jobs.lib import database
+from jobs.lib.masking import MASK
+from jobs.models import DeadLetter, Delivery, LoggedMessage, TaskRecord
+from jobs.queue import leases, parking, settle
+from jobs.queue.ready import poll_queue
+from jobs.task_list import texts
 from jobs.tasks import atomic, cancel, enqueue_many, one_at_a_time, task_options
 from jobs.tasks.api import InvalidTask
 from jobs.tasks.bookkeeping import note_starts
+from jobs.worker.consumers import Host, Mode
+from jobs.worker.poller import PollThread
 from jobs.worker.process.draining import drain
-from tests.helpers.jobs.consumers import partition
+from tests.helpers.jobs.consumers import make_consumer, partition
 from tests.helpers.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import count_up, task, write, write_alone
+from tests.helpers.jobs.tasks.pages import text_of
 from tests.helpers.time_limits import WAIT_TIMEOUT
-from tests.jobs.conftest import effects, make_visible, rows
+from tests.jobs.conftest import effects, rows
 from tests.jobs.processes.conftest import processes, wait_until
 from tests.jobs.tasks.test_worker import UNDER_TEST
 
@@ -32,6 +43,22 @@ def start_elsewhere():
     held = claim()
     note_starts(held.messages)
     return held
+
+
+def line_up(*names, key="a"):
+    """Lets another worker start a call, parks calls with these names behind it, and returns its result."""
+    running = write_alone.enqueue("running", key)
+    start_elsewhere()
+    for name in names:
+        write_alone.enqueue(name, key)
+    drain()
+    return running
+
+
+def poll_as_a_worker():
+    host = Host(Mode.WORKER)
+    PollThread([make_consumer("strict").poller], host.stopping).poll()
+    poll_queue([partition("tasks-default").subscription], {})
 
 
 def let_its_lease_expire(held):
@@ -55,7 +82,7 @@ def test_calls_wait_for_their_key_without_an_attempt_while_other_keys_pass():
     assert sorted(effects()) == ["no key", "other key"]
     parked = Delivery.objects.filter(waits_for_key=True, delayed=True, receive_count=0)
     assert parked.count() == 200
-    assert parked.filter(first_received_at=None).count() > 150, "most were parked without being claimed"
+    assert parked.filter(due_at=None).count() > 150, "most were parked without being claimed"
     assert attempts(waiting[0], waiting[-1]) == [0, 0]
     assert (waiting[0].status, waiting[0].errors) == ("READY", [])
 
@@ -99,16 +126,119 @@ def test_the_death_of_a_worker_frees_the_key_whether_its_call_is_retried_or_not(
 
 
 @pytest.mark.slow
-def test_after_a_cancelled_call_the_parked_ones_come_back_by_themselves():
-    running = write_alone.enqueue("running", "a")
-    start_elsewhere()
-    write_alone.enqueue("waiting", "a")
-    drain()
+def test_after_a_cancelled_call_the_parked_ones_run():
+    running = line_up("waiting", "last")
     cancel(running.id)
-    assert Delivery.objects.get().visible_at < timezone.now() + timedelta(seconds=61)
-    make_visible()
     drain()
-    assert effects() == ["waiting"]
+    assert effects() == ["waiting", "last"]
+
+
+@pytest.mark.slow
+def test_a_workers_poll_wakes_one_call_of_each_key_that_nobody_has():
+    holders = {key: line_up(f"{key} 1", f"{key} 2", key=key) for key in "abcd"}
+    cancel(holders["a"].id)
+    cancel(holders["c"].id)
+    poll_as_a_worker()
+    woken = Delivery.objects.filter(delayed=False, lease_token=None)
+    names = LoggedMessage.objects.filter(event_id__in=woken.values("event_id")).values_list("body__args__0", flat=True)
+    assert sorted(names) == ["a 1", "c 1"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_paused", [False, True], ids=["key in use", "paused"])
+def test_nothing_writes_to_calls_while_they_wait(is_paused):
+    running = line_up("first", "second", "third")
+    Delivery.objects.filter(delayed=True).update(visible_at=timezone.now() - timedelta(days=2))
+    if is_paused:
+        maintenance.pause(name="tasks-default")
+        cancel(running.id)
+    versions = rows("SELECT id, xmin::text, xmax::text FROM jobs_delivery ORDER BY id")
+    poll_as_a_worker()
+    drain()
+    assert rows("SELECT id, xmin::text, xmax::text FROM jobs_delivery ORDER BY id") == versions
+
+
+@pytest.mark.slow
+def test_the_most_urgent_call_of_a_key_goes_first_and_equal_ones_by_age():
+    running = line_up()
+    for name, priority in {"low": -10, "usual": 0, "urgent": 90, "urgent too": 90}.items():
+        write_alone.using(priority=priority).enqueue(name, "a")
+        drain()
+    cancel(running.id)
+    drain()
+    assert effects() == ["urgent", "urgent too", "usual", "low"]
+
+
+@pytest.mark.slow
+def test_parked_calls_wait_since_they_became_due_and_open_an_alarm():
+    line_up()
+    enqueue_many(write_alone, [([f"waiting {number}", "a"], {}) for number in range(3)])
+    due_at = timezone.now() - timedelta(days=1)
+    Delivery.objects.filter(lease_token=None).update(visible_at=due_at)
+    drain()
+    assert list(Delivery.objects.filter(delayed=True).values_list("visible_at", flat=True)) == [due_at] * 3
+    metrics = read_queue_metrics(database.now()).subscription("tasks-default")
+    counts = [metrics.total(name) for name in ("depth", "in_flight", "unreceived", "retrying", "delayed")]
+    assert counts == [4, 1, 3, 0, 0]
+    assert metrics.worst_partition.waiting >= timedelta(days=1)
+    alarms = {found.alarm for found in check_queue([metrics], database.now(), queue_settings)}
+    assert alarms == {"queue-behind", "queue-late"}
+
+
+@pytest.mark.slow
+def test_a_woken_call_keeps_its_age_if_a_newcomer_takes_the_key():
+    running = line_up("overtaken")
+    due_at = Delivery.objects.get(delayed=True).visible_at
+    cancel(running.id)
+    parking.wake_unattended()
+    write_alone.using(priority=50).enqueue("newcomer", "a")
+    start_elsewhere()
+    drain()
+    assert Delivery.objects.get(delayed=True, waits_for_key=True).visible_at == due_at
+
+
+@pytest.mark.slow
+def test_parked_calls_still_take_turns_after_repartitioning():
+    running = line_up("first", "second")
+    cancel(running.id)
+    maintenance.repartition(name="tasks-default", partitions=3)
+    assert Delivery.objects.filter(waits_for_key=True).count() == 2
+    drain()
+    assert effects() == ["first", "second"]
+
+
+@pytest.mark.slow
+def test_the_pages_of_a_parked_call_name_its_key_and_the_call_that_has_it(staff):
+    running = examples.sync.enqueue(7)
+    start_elsewhere()
+    waiting = examples.sync.enqueue(7)
+    drain()
+    operator = staff("view_taskrecord", "redrive_deadletter")
+    page = text_of(operator.get("/admin/jobs/taskrecord/", {"name": waiting.id}, follow=True))
+    assert "Waits for Its key, account=7" in page
+    assert f"Running call {running.id}" in page
+    assert "Next attempt" not in page
+    assert "Run now" not in page
+    assert "Waiting for its key" in text_of(operator.get("/admin/jobs/taskrecord/", {"status": "waiting"}))
+
+
+@pytest.mark.parametrize(
+    ("option", "shown"),
+    [
+        ("account", "account=7"),
+        ("password", f'password="{MASK}"'),
+        (True, f'7, password="{MASK}"'),
+        (lambda account, password: [account % 2, password], f'[1, "{MASK}"]'),
+        (lambda account, password: int(password), ""),
+        (False, ""),
+    ],
+)
+def test_a_key_is_shown_without_secrets(monkeypatch, option, shown):
+    def log_in(account, password): ...
+
+    log_in.__qualname__ = "log_in"
+    monkeypatch.setattr(texts, "import_task", lambda path: task(task_options(one_at_a_time=option)(log_in)))
+    assert texts.format_key({"task": "log_in", "args": [7], "kwargs": {"password": "1234"}}) == shown
 
 
 @pytest.mark.slow

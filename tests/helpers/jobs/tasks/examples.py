@@ -257,3 +257,9 @@ def count_up(file: str, key: str) -> None:
     count = int(Path(file).read_text())
     time.sleep(0.01)
     Path(file).write_text(str(count + 1))
+
+
+@task
+@task_options(one_at_a_time="account")
+def sync(account: int, seconds: float = 0) -> None:
+    time.sleep(seconds)
