@@ -120,17 +120,17 @@ def read_metrics(now: datetime, *, as_counted: bool = False) -> MetricsSnapshot:
 def read_queue_metrics(now: datetime, *, as_counted: bool = False) -> QueueSnapshot:
     """Reads the queue's metrics as of the database's time `now`, or with `as_counted` as of the queue's last count.
 
-    Stale metrics are always as of their count. Otherwise messages that were handled long ago would seem to wait for
-    longer and longer.
+    Waits are always as of the count. Otherwise messages that were handled since then would seem to wait on.
     """
     count = queue_sampler.read_partitions()
     age = max(now - count.counted_at, timedelta(0))
     now = count.counted_at if as_counted else now
+    counted_at = count.counted_at if count.is_sampled else now
     return QueueSnapshot(
         now=now,
         counted_at=count.counted_at,
         is_sampled=count.is_sampled,
-        subscriptions=_subscriptions(count.partitions, count.counted_at if count.is_stale else now),
+        subscriptions=_subscriptions(count.partitions, count.counted_at if count.is_stale else now, counted_at),
         unsubscribed=read_occurrences({UNSUBSCRIBED: _rates_since(now)}).get((UNSUBSCRIBED, 0), {}),
         processes=list(
             Process.objects.filter(
@@ -145,10 +145,10 @@ def read_queue_metrics(now: datetime, *, as_counted: bool = False) -> QueueSnaps
 
 def read_subscriptions(now: datetime) -> list[SubscriptionMetrics]:
     """Counts the queue now and returns its metrics alone, for a caller that has just changed a subscription."""
-    return _subscriptions(queue_sampler.count_partitions()[1], now)
+    return _subscriptions(queue_sampler.count_partitions()[1], now, now)
 
 
-def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[SubscriptionMetrics]:
+def _subscriptions(samples: Sequence[PartitionCount], now: datetime, counted_at: datetime) -> list[SubscriptionMetrics]:
     since = _rates_since(now)
     minutes = (now - since) / timedelta(minutes=1)
     counts = read_message_counts(since)
@@ -160,7 +160,8 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
         key = (sample.subscription_id, sample.part)
-        partition = PartitionMetrics(sample, counts.get(key, MessageCounts()), minutes, now, backlogs.get(key, {}))
+        recent = counts.get(key, MessageCounts())
+        partition = PartitionMetrics(sample, recent, minutes, counted_at, backlogs.get(key, {}))
         partitions.setdefault(sample.subscription_id, []).append(partition)
     return [
         SubscriptionMetrics(
