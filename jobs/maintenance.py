@@ -17,11 +17,11 @@ from django.db.models.functions import Now
 
 from jobs.conf import settings
 from jobs.dead_letters import store
-from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.lib.database import execute, fetch_in_index_order, fetch_tuples, fetch_value
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
-from jobs.queue import ledger, priorities, routing
+from jobs.queue import dead_letter_rows, ledger, priorities, routing
 from jobs.queue.declared import create_partition_rows
 from jobs.subscriptions import load_routes
 
@@ -60,9 +60,9 @@ LOCK_DELIVERIES = "LOCK TABLE jobs_delivery IN SHARE ROW EXCLUSIVE MODE"
 MOVE_DELIVERIES = f"""
 WITH moved AS (DELETE FROM jobs_delivery WHERE subscription_id = %(subscription)s RETURNING *)
 INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
-                           receive_count, lease_token, first_received_at, failures, priority)
+                           receive_count, lease_token, first_received_at, failures, priority, waits_for_key)
 SELECT subscription_id, {routing.partition_of("key", partitions="%(partitions)s")}, message_id, published_at, event_id,
-       key, visible_at, delayed, receive_count, lease_token, first_received_at, failures, priority
+       key, visible_at, delayed, receive_count, lease_token, first_received_at, failures, priority, waits_for_key
 FROM moved ORDER BY moved.id
 """  # noqa: S608
 LEASED = """
@@ -138,22 +138,34 @@ def remove(*, name: str) -> int:
 
 
 # The messages of the log that a subscription has not applied. An operator decides about its dead letters separately.
-UNAPPLIED = f"""
-FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
-CROSS JOIN LATERAL (SELECT {routing.salted("m.key", message_id="m.id", salt="s.salt")} AS key) k
-WHERE s.id = %(subscription)s AND m.published_at >= %(since)s AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
-  AND NOT EXISTS {ledger.row_of("s.name", "m.event_id")}
-  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.event_id = m.event_id)
-"""  # noqa: S608
-OLDER_THAN_LEDGER = f"SELECT count(*) {UNAPPLIED} AND m.published_at < clock_timestamp() - %(retention)s"
-REPLAY = f"""
-INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
-SELECT s.id, {routing.partition_of("k.key", partitions="s.partitions")}, m.id, m.published_at, m.event_id, k.key,
-       {priorities.OF_MESSAGE}
-{UNAPPLIED} AND m.id > %(after)s AND m.id <= %(until)s
-ORDER BY m.id LIMIT %(limit)s
-RETURNING message_id
+IS_UNAPPLIED = f"""
+s.id = %(subscription)s AND s.message_types ? m.type AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
+AND NOT EXISTS {ledger.row_of("s.name", "m.event_id")}
+AND NOT EXISTS (SELECT FROM {dead_letter_rows.of_event("m.event_id")} l WHERE l.subscription_name = s.name)
 """
+OLDER_THAN_LEDGER = f"""
+SELECT count(*) FROM jobs_message m, jobs_subscription s
+WHERE m.published_at >= %(since)s AND m.published_at < statement_timestamp() - %(retention)s AND {IS_UNAPPLIED}
+"""  # noqa: S608
+END_OF_LOG = "SELECT max(published_at), max(id) FROM jobs_message WHERE published_at >= %s"
+# Queues one page of the log, which it reads in the order of its index. Returns where the page ends, and its count.
+REPLAY_PAGE = f"""
+WITH page AS MATERIALIZED (
+    SELECT id, published_at, event_id, type, key, attributes FROM jobs_message
+    WHERE (published_at, id) > (%(after_time)s, %(after_id)s::bigint) AND published_at <= %(last_time)s
+    ORDER BY published_at, id LIMIT %(limit)s
+),
+queued AS (
+    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
+    SELECT s.id, {routing.partition_of("k.key", partitions="s.partitions")}, m.id, m.published_at, m.event_id, k.key,
+           {priorities.OF_MESSAGE}
+    FROM page m, jobs_subscription s,
+         LATERAL (SELECT {routing.salted("m.key", message_id="m.id", salt="s.salt")} AS key) k
+    WHERE m.id <= %(last_id)s::bigint AND {IS_UNAPPLIED}
+    RETURNING 1
+)
+SELECT published_at, id, (SELECT count(*) FROM queued) FROM page ORDER BY published_at DESC, id DESC LIMIT 1
+"""  # noqa: S608
 
 
 def replay(*, name: str, since: datetime, told: str = "", progress: Callable[[int], None] = lambda queued: None) -> int:
@@ -177,20 +189,27 @@ def replay(*, name: str, since: datetime, told: str = "", progress: Callable[[in
         if not was_paused:
             resume(name=name)
         raise ValueError(f"{name} has {count_of(waiting, 'waiting message')}. Replay when the queue is empty.")
-    with transaction.atomic():
-        execute(LOCK_DELIVERIES)  # now every message of the log is visible
-        until = fetch_value("SELECT coalesce(max(id), 0) FROM jobs_message")
-    after = queued = 0
-    while after < until:
-        ids = fetch_tuples(REPLAY, {**selection, "after": after, "until": until, "limit": REPLAY_BATCH})
-        after = max(ids)[0] if ids else until
-        queued += len(ids)
+    queued = 0
+    for count in _queue_unapplied(subscription.pk, since):
+        queued += count
         progress(queued)
     _move_behind_replayed(subscription.pk)
     if not was_paused:
         resume(name=name)
     log.info("subscription.replayed", subscription=name, since=since.isoformat(), queued=queued, told=told)
     return queued
+
+
+def _queue_unapplied(subscription: int, since: datetime) -> Iterator[int]:
+    """Queues the unapplied messages that the log has now, a page at a time. Yields how many each page had."""
+    with transaction.atomic():
+        execute(LOCK_DELIVERIES)  # now every message of the log is visible
+        [(last_time, last_id)] = fetch_tuples(END_OF_LOG, [since])
+    selection = {"subscription": subscription, "last_time": last_time, "last_id": last_id, "limit": REPLAY_BATCH}
+    after_time, after_id = since, 0
+    while rows := fetch_in_index_order(REPLAY_PAGE, {**selection, "after_time": after_time, "after_id": after_id}):
+        [(after_time, after_id, count)] = rows
+        yield count
 
 
 def _move_behind_replayed(subscription: int) -> None:

@@ -6,6 +6,7 @@ leases          claims messages for external side effects, with claim_lease.sql,
 ledger          records which subscription has applied which event
 markers         finds out that a worker has died during a batch
 settle          requeues failed deliveries, dead-letters them, and queues dead letters again
+dead_letter_rows looks up the dead letters of an event
 scans           defines what a claim looks for, and what it has seen
 withdrawal      takes cancelled tasks out of the queue
 delays          keeps deliveries that wait for their time out of the way, and ends their wait

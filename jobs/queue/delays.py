@@ -9,16 +9,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from jobs.lib.database import execute, fetch_in_index_order, fetch_tuples
+from jobs.lib.database import execute, fetch_in_index_order, fetch_tuples, fetch_value
 from jobs.queue import Partition
 
 # The first column of the indexes, equal to `Partition.number`. With the two columns themselves, the planner could take
 # the primary key instead, and would walk through all delayed deliveries.
 NUMBER = "(subscription_id::int << 15 | part)"
-# When the first delayed delivery of a partition is due, or NULL.
-FIRST_DUE = (
-    f"(SELECT visible_at FROM jobs_delivery WHERE {NUMBER} = {{number}} AND delayed ORDER BY visible_at LIMIT 1)"  # noqa: S608
-)
+# The deliveries of a partition that wait for their time, not for their key (parking.py). Only one index has this order.
+TIMED = f"jobs_delivery WHERE {NUMBER} = {{number}} AND delayed AND waits_for_key IS NULL"
+EARLIEST_FIRST = "ORDER BY waits_for_key, visible_at"
+# When the first of them is due, or NULL.
+FIRST_DUE = f"(SELECT visible_at FROM {TIMED} {EARLIEST_FIRST} LIMIT 1)"  # noqa: S608
 # For the delivery `d`: NULL, unless an earlier one of its key is delayed. Then the end of that one's delay, or
 # -infinity if it waits for a retry.
 BEHIND = """(
@@ -31,9 +32,8 @@ MAX_RELEASED = 10_000  # per partition and poll
 RELEASE = f"""
 WITH released AS (
     UPDATE jobs_delivery SET delayed = false WHERE ctid = ANY (ARRAY(
-        SELECT ctid FROM jobs_delivery
-        WHERE {NUMBER} = %(number)s AND delayed AND visible_at <= statement_timestamp()
-        ORDER BY visible_at LIMIT {MAX_RELEASED} FOR UPDATE SKIP LOCKED))
+        SELECT ctid FROM {TIMED.format(number="%(number)s")} AND visible_at <= statement_timestamp()
+        {EARLIEST_FIRST} LIMIT {MAX_RELEASED} FOR UPDATE SKIP LOCKED))
     RETURNING 1
 )
 SELECT count(*) FROM released
@@ -64,19 +64,16 @@ def end_delays(partition: Partition, ids: Sequence[int]) -> list[str]:
 
 
 # The result has an earlier time than the message if an operator has made the task due.
-RELEASE_FOLLOWERS = """
-WITH follower AS MATERIALIZED (
-    SELECT d.ctid AS place, greatest(statement_timestamp(), least(
-        (SELECT (m.body ->> 'run_after')::timestamptz FROM jobs_message m
-         WHERE m.published_at = d.published_at AND m.id = d.message_id),
-        (SELECT run_after FROM jobs_task_result r WHERE r.event_id = d.event_id))) AS own_time
-    FROM unnest(%(keys)s::text[]) AS blocked (key) JOIN jobs_delivery d
-      ON hashtextextended(d.key, d.subscription_id) = hashtextextended(blocked.key, %(subscription)s)
-    WHERE d.delayed AND d.key = blocked.key AND d.subscription_id = %(subscription)s
-      AND d.first_received_at IS NULL AND d.visible_at > statement_timestamp()
-)
-UPDATE jobs_delivery d SET visible_at = own_time FROM follower WHERE d.ctid = place AND own_time < d.visible_at
-"""
+OWN_TIME = """greatest(statement_timestamp(), least(
+    (SELECT (m.body ->> 'run_after')::timestamptz FROM jobs_message m
+     WHERE m.published_at = d.published_at AND m.id = d.message_id),
+    (SELECT run_after FROM jobs_task_result r WHERE r.event_id = d.event_id)))"""
+RELEASE_FOLLOWERS = f"""
+UPDATE jobs_delivery d SET visible_at = {OWN_TIME}
+WHERE hashtextextended(key, subscription_id) = ANY (%(key_hashes)s::bigint[]) AND delayed
+  AND first_received_at IS NULL AND visible_at > {OWN_TIME}
+"""  # noqa: S608
+HASH_KEYS = "SELECT array_agg(DISTINCT hashtextextended(key, %s)) FROM unnest(%s::text[]) AS key"
 
 
 def release_followers(partition: Partition, keys: Sequence[str]) -> None:
@@ -85,4 +82,4 @@ def release_followers(partition: Partition, keys: Sequence[str]) -> None:
     Batches give a task behind a long delay the end of that delay, and do so again if it is still behind one.
     """
     if keys:
-        execute(RELEASE_FOLLOWERS, {"subscription": partition.subscription, "keys": list(set(keys))})
+        execute(RELEASE_FOLLOWERS, {"key_hashes": fetch_value(HASH_KEYS, [partition.subscription, list(keys)])})

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import math
+from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -154,21 +155,25 @@ def ack(
 
 
 RENEW = """
-WITH held AS MATERIALIZED (
-    SELECT d.subscription_id, d.part, d.id
-    FROM jsonb_to_recordset(%(held)s::jsonb) AS h (subscription smallint, part smallint, id bigint, token bigint)
-    JOIN jobs_delivery d ON d.subscription_id = h.subscription AND d.part = h.part AND d.id = h.id
-     AND d.lease_token = h.token
-    ORDER BY d.subscription_id, d.part, d.id FOR UPDATE OF d SKIP LOCKED
-)
-UPDATE jobs_delivery d SET visible_at = clock_timestamp() + %(lease)s * interval '1 second'
-FROM held WHERE d.subscription_id = held.subscription_id AND d.part = held.part AND d.id = held.id
-RETURNING d.id
+UPDATE jobs_delivery SET visible_at = clock_timestamp() + %(lease)s * interval '1 second'
+WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND id = ANY (ARRAY(
+    SELECT id FROM jobs_delivery
+    WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND id = ANY (%(ids)s::bigint[])
+      AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint
+    FOR UPDATE SKIP LOCKED
+))
+RETURNING id
 """
 
 
 def renew(held: Iterable[tuple[Claim, Message]]) -> set[int]:
     """Renews the leases that are still ours for a whole visibility timeout. Returns their delivery ids."""
-    rows = [{**claim.partition._asdict(), "id": message.id, "token": claim.token} for claim, message in held]
-    renewed = fetch_tuples(RENEW, {"held": dumps(rows), "lease": settings.VISIBILITY_TIMEOUT.total_seconds()})
-    return {delivery_id for (delivery_id,) in renewed}
+    tokens_by_partition: dict[Partition, dict[int, int | None]] = defaultdict(dict)
+    for claim, message in held:
+        tokens_by_partition[claim.partition][message.id] = claim.token
+    lease = settings.VISIBILITY_TIMEOUT.total_seconds()
+    renewed: set[int] = set()
+    for partition, tokens in tokens_by_partition.items():
+        parameters = {**partition._asdict(), "ids": list(tokens), "tokens": dumps(tokens), "lease": lease}
+        renewed.update(delivery_id for (delivery_id,) in fetch_tuples(RENEW, parameters))
+    return renewed

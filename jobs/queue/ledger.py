@@ -28,8 +28,12 @@ def insert(consumer: str, deliveries: str) -> str:
 
 
 def row_of(consumer: str, event_id: str) -> str:
-    """Returns the SQL for a subquery with `processed_at` if the event was applied. Both arguments are SQL."""
-    return f"(SELECT processed_at FROM processed_messages WHERE consumer_name = {consumer} AND event_id = {event_id})"  # noqa: S608
+    """Returns the SQL for a subquery with `processed_at` if the event was applied. Both arguments are SQL.
+
+    OFFSET keeps it a lookup. As a join, with stale statistics, it could read the whole ledger for each event.
+    """
+    condition = f"consumer_name = {consumer} AND event_id = {event_id}"
+    return f"(SELECT processed_at FROM processed_messages WHERE {condition} OFFSET 0)"  # noqa: S608
 
 
 FIND_APPLIED = """

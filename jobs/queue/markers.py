@@ -115,5 +115,5 @@ CROSS JOIN LATERAL (
     FROM pg_sequence_last_value('jobs_delivery_id') AS newest
 ) AS batch (last)
 WHERE EXISTS (SELECT FROM jobs_delivery d
-              WHERE (d.subscription_id, d.part, d.id) = (locked.subscription_id, locked.part, batch.last))
+              WHERE (d.subscription_id, d.part, d.id) = (locked.subscription_id, locked.part, batch.last) OFFSET 0)
 """  # noqa: S608

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime
 
-from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database import execute, fetch_tuples, joining_whole_tables
 from jobs.messages import Message
 
 # Messages that wait or are dead-lettered are left out, as they have not been applied. A dead letter that was redriven
@@ -14,13 +14,16 @@ from jobs.messages import Message
 APPLIED = """
 CREATE TEMPORARY TABLE applied AS
 SELECT m.id, m.event_id, m.key, m.body
-FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
-WHERE s.name = %(consumer)s AND (%(keys)s::text[] IS NULL OR m.key = ANY(%(keys)s))
-  AND NOT EXISTS (SELECT FROM jobs_delivery d WHERE d.subscription_id = s.id AND d.message_id = m.id)
-  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.message_id = m.id
+FROM jobs_message m
+WHERE (SELECT message_types FROM jobs_subscription WHERE name = %(consumer)s) ? m.type
+  AND (%(keys)s::text[] IS NULL OR m.key = ANY(%(keys)s))
+  AND coalesce(m.attributes ->> 'only_for', %(consumer)s) = %(consumer)s
+  AND NOT EXISTS (SELECT FROM jobs_delivery d WHERE d.message_id = m.id
+                  AND d.subscription_id = (SELECT id FROM jobs_subscription WHERE name = %(consumer)s))
+  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.message_id = m.id AND l.subscription_name = %(consumer)s
                   AND NOT (l.decision = 'redrive' AND l.outcome IN ('applied', 'older', 'suppressed')))
-  AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
 """
+DROP_APPLIED = "DROP TABLE IF EXISTS pg_temp.applied"  # the project may have a table of this name too
 
 
 @contextmanager
@@ -30,14 +33,15 @@ def applied_messages(consumer: str, keys: Sequence[str] | None) -> Iterator[int]
     Use it on this connection to rebuild a projection while the system runs. Leave rows of later messages alone. Yields
     the number of messages.
     """
-    execute("DROP TABLE IF EXISTS applied")
-    count = execute(APPLIED, {"consumer": consumer, "keys": None if keys is None else list(keys)})
+    execute(DROP_APPLIED)
+    with joining_whole_tables():
+        count = execute(APPLIED, {"consumer": consumer, "keys": None if keys is None else list(keys)})
     execute("CREATE INDEX ON applied (key, id)")
     execute("ANALYZE applied")
     try:
         yield count
     finally:
-        execute("DROP TABLE IF EXISTS applied")
+        execute(DROP_APPLIED)
 
 
 UNSUBSCRIBED = """

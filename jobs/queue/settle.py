@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.lib.database import execute, fetch_tuples, fetch_value, joining_whole_tables
 from jobs.messages import UNSTORABLE, Message, NewMessage, dumps, replace_unstorable
-from jobs.queue import Partition, ledger, priorities, routing
+from jobs.queue import Partition, dead_letter_rows, ledger, priorities, routing
 
 
 @dataclass(frozen=True)
@@ -30,16 +30,16 @@ EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.rec
                                       jsonb_build_object('attempt', {attempt}))"""
 # Without a token: although we have locked its partition, a worker whose code declares it as external may lease it.
 OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp() ELSE d.lease_token = %(token)s END"
+ATTEMPT = "(%(attempts)s::jsonb ->> d.id::text)::smallint"
 REQUEUE = f"""
 UPDATE jobs_delivery d
 SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = %(delay)s > 0, lease_token = NULL,
-    waits_for_key = NULL, receive_count = r.attempts,
+    waits_for_key = NULL, receive_count = {ATTEMPT} - %(refund)s,
     first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
-                    ELSE {EARLIER.format(failures="d.failures", attempt="r.this_attempt")}
+                    ELSE {EARLIER.format(failures="d.failures", attempt=ATTEMPT)}
                          || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())) END
-FROM jsonb_to_recordset(%(rows)s::jsonb) AS r (id bigint, this_attempt smallint, attempts smallint)
-WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = r.id AND {OURS}
+WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {OURS}
 """  # noqa: S608
 
 
@@ -54,12 +54,13 @@ def requeue(
     """Requeues deliveries, which become available after a delay in seconds. Returns how many were still ours."""
     if not messages:
         return 0
-    refund = 0 if uses_attempt else 1
-    rows = [{"id": m.id, "this_attempt": m.receive_count, "attempts": m.receive_count - refund} for m in messages]
+    attempts = {message.id: message.receive_count for message in messages}
     return execute(
         REQUEUE,
         {
-            "rows": dumps(rows),
+            "ids": list(attempts),
+            "attempts": dumps(attempts),
+            "refund": 0 if uses_attempt else 1,
             "delay": delay,
             "failure": failure and dumps(storable(failure)),
             **held.partition._asdict(),
@@ -111,8 +112,9 @@ WITH deleted AS (
 ),
 before AS (
     UPDATE jobs_deadletter l SET outcome = 'failed_again', settled_at = clock_timestamp()
-    WHERE l.event_id = ANY (ARRAY(SELECT event_id FROM deleted))
-      AND l.subscription_name = %(consumer)s AND l.outcome = 'sent'
+    WHERE l.outcome = 'sent' AND l.id = ANY (ARRAY(
+        SELECT earlier.id FROM deleted, LATERAL {dead_letter_rows.of_event("deleted.event_id")} earlier
+        WHERE earlier.subscription_name = %(consumer)s))
     RETURNING l.event_id, l.generation
 )
 INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_type, key, body, attributes, cause,
@@ -212,7 +214,7 @@ chosen AS MATERIALIZED (
     SELECT l.id AS dead_letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
            l.attributes, s.id AS subscription_id, s.partitions, s.salt, r.body, r.body IS NOT NULL AS is_corrected
     FROM writer, jsonb_to_recordset(%(dead_letters)s::jsonb) AS r (id bigint, body jsonb)
-    JOIN jobs_deadletter l ON l.id = r.id
+    CROSS JOIN LATERAL (SELECT * FROM jobs_deadletter WHERE id = r.id OFFSET 0) l
     JOIN jobs_subscription s ON s.name = l.subscription_name
     WHERE NOT EXISTS {ledger.row_of("l.subscription_name", "l.event_id")}
 ),
@@ -248,7 +250,8 @@ def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[i
     Returns the dead letters that were sent (the others are in the ledger) and the partitions that got any.
     """
     rows = [{"id": id_, "body": body} for id_, body in dead_letters.items()]
-    [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows)})
+    with joining_whole_tables():
+        [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows)})
     return set(sent), [Partition(*each) for each in json.loads(partitions)]
 
 

@@ -39,17 +39,16 @@ FAILED = TaskSource(DEAD_LETTERS, f"t.waits_from IS NOT NULL AND {STATUS} = 'fai
 BEING_REDRIVEN = TaskSource(DEAD_LETTERS, "t.redrive_id IS NOT NULL AND t.outcome = 'queued'")
 
 MATCHES = f"""
-r.event_id = t.event_id AND (%(ids)s::text[] IS NULL OR t.event_id = ANY (%(ids)s))
+(%(ids)s::text[] IS NULL OR t.event_id = ANY (%(ids)s))
 AND r.name = ANY (%(names)s::text[]) AND r.queue = ANY (%(queues)s::text[])
 AND {IN_PERIOD} AND r.enqueued_at <= %(as_of)s::timestamptz AND (%(status)s = '' OR {STATUS} = %(status)s)
 """
-COUNT = "SELECT r.name, r.queue, count(*) FROM {table} t, jobs_task_result r WHERE {conditions} GROUP BY 1, 2"
-# OFFSET keeps the planner from reading all results for each batch.
-FIND = """
-SELECT t.id, t.event_id FROM {table} t
-CROSS JOIN LATERAL (SELECT * FROM jobs_task_result WHERE event_id = t.event_id OFFSET 0) r
-WHERE {conditions} AND t.id > %(after)s ORDER BY t.id LIMIT %(batch)s
-"""
+# OFFSET keeps the planner from reading all results for each batch, or with stale statistics for each row.
+MATCHING = (
+    "{table} t, LATERAL (SELECT * FROM jobs_task_result WHERE event_id = t.event_id OFFSET 0) r WHERE {conditions}"
+)
+COUNT = f"SELECT r.name, r.queue, count(*) FROM {MATCHING} GROUP BY 1, 2"
+FIND = f"SELECT t.id, t.event_id FROM {MATCHING} AND t.id > %(after)s ORDER BY t.id LIMIT %(batch)s"
 IN_PARTITION = "t.subscription_id = %(subscription)s AND t.part = %(part)s"
 PARTITIONS = f"SELECT id, generate_series(0, partitions - 1) FROM {TASK_SUBSCRIPTIONS} ORDER BY id"
 

@@ -15,9 +15,10 @@ from typing import Any, NamedTuple
 from django.db import transaction
 from django.db.models import TextChoices
 
-from jobs.lib.database import execute, fetch_all, fetch_tuples
+from jobs.lib.database import execute, fetch_all, fetch_by_index, fetch_tuples
 from jobs.messages import TASK_TYPE_PREFIXES
 from jobs.task_list.filters import NameAndQueue, TaskFilter
+from jobs.tasks.store import IS_REDRIVEN
 
 PAGE_SIZE = 50
 
@@ -34,14 +35,12 @@ class ListedStatus(TextChoices):
 
 
 # Of the result `r`. A failed task that is being redriven waits, as `get_result` says.
-STATUS = """
+STATUS = f"""
 CASE WHEN r.status = 'READY' AND r.run_after > statement_timestamp() THEN 'scheduled'
      WHEN r.status = 'READY' THEN 'waiting'
      WHEN r.status <> 'FAILED' THEN lower(r.status)
      WHEN r.cancelled_at IS NOT NULL THEN 'cancelled'
-     WHEN r.event_id IN (
-         SELECT event_id FROM jobs_deadletter WHERE redrive_id IS NOT NULL AND outcome IN ('queued', 'sent'))
-         THEN 'waiting'
+     WHEN {IS_REDRIVEN} THEN 'waiting'
      ELSE 'failed' END
 """
 
@@ -128,7 +127,7 @@ PLAN_SETTINGS = "SET LOCAL enable_sort = off; SET LOCAL jit = off"
 class ListedTask:
     """A result with its message. `body` is empty if the message has left the log. `return_value` is JSON.
 
-    `due_at`: the end of the delay or backoff that it waits for.
+    `due_at`: the end of the delay or backoff that it waits for. `awaited_key`: the stored key for which it is parked.
     """
 
     event_id: str
@@ -139,13 +138,14 @@ class ListedTask:
     body: dict[str, Any]
     enqueued_at: datetime
     run_after: datetime | None
-    due_at: datetime | None
     started_at: datetime | None
     last_attempted_at: datetime | None
     finished_at: datetime | None
     worker_ids: list[str]
     errors: list[dict[str, str]]
     return_value: str
+    due_at: datetime | None = None
+    awaited_key: str | None = None
 
 
 class TaskPage(NamedTuple):
@@ -194,33 +194,47 @@ def _find_positions(status: str, parameters: dict[str, Any]) -> list[ListPositio
 
 # With the result's own collation, Postgres could not use the log's index.
 MESSAGE = 'SELECT type, key, body FROM jobs_message WHERE event_id = r.event_id COLLATE "default" LIMIT 1'
-# Delayed deliveries have an index by their key.
-DUE_AT = """
-SELECT d.visible_at FROM jobs_subscription s JOIN jobs_delivery d
-    ON hashtextextended(d.key, d.subscription_id) = hashtextextended(m.key, s.id)
-WHERE s.message_types ? m.type AND d.delayed AND d.event_id = r.event_id AND d.visible_at > statement_timestamp()
-LIMIT 1
-"""
 LOAD = f"""
 SELECT r.event_id, coalesce(m.body ->> 'task', r.name) AS name, coalesce(m.body ->> 'queue', r.queue) AS queue,
        {STATUS} AS status, coalesce(m.type, '') ^@ 'run-atomic-' AS is_atomic, coalesce(m.body, '{{}}')::text AS body,
        r.enqueued_at, r.run_after, r.started_at, r.last_attempted_at, r.finished_at,
-       CASE WHEN r.status = 'READY' THEN ({DUE_AT}) END AS due_at,
-       r.worker_ids::text, r.errors::text, r.return_value
+       r.worker_ids::text, r.errors::text, r.return_value,
+       (SELECT hashtextextended(m.key, s.id) FROM jobs_subscription s
+        WHERE r.status = 'READY' AND s.message_types ? m.type LIMIT 1) AS key_hash
 FROM jobs_task_result r LEFT JOIN LATERAL ({MESSAGE}) m ON true
 WHERE r.event_id = ANY (%s) ORDER BY r.enqueued_at DESC, r.event_id DESC
+"""
+# Delayed deliveries have an index by the hash of their key. Each key's are read once, however many tasks share it.
+LOAD_WAITS = """
+SELECT event_id, CASE WHEN waits_for_key IS NULL AND visible_at > statement_timestamp() THEN visible_at END,
+       CASE WHEN waits_for_key THEN key END
+FROM jobs_delivery
+WHERE hashtextextended(key, subscription_id) = ANY (%(key_hashes)s::bigint[]) AND delayed
+  AND %(event_ids)s::jsonb ? event_id
 """
 
 
 def load_tasks(event_ids: Sequence[str]) -> list[ListedTask]:
     """Returns those of the tasks that have a result, newest first."""
+    rows = fetch_all(LOAD, [list(event_ids)])
+    waits = _load_waits({row.event_id: row.key_hash for row in rows if row.key_hash is not None})
     tasks = []
-    for row in fetch_all(LOAD, [list(event_ids)]):
-        fields = row._asdict()
+    for row in rows:
+        fields = row._asdict() | waits.get(row.event_id, {})
+        del fields["key_hash"]
         fields |= {name: json.loads(fields[name]) for name in ("body", "worker_ids", "errors")}
         fields["status"] = ListedStatus(row.status)
         tasks.append(ListedTask(**fields))
     return tasks
+
+
+def _load_waits(key_hashes: dict[str, int]) -> dict[str, dict[str, Any]]:
+    """Returns for which time or key each of these tasks waits, by event id."""
+    if not key_hashes:
+        return {}
+    parameters = {"key_hashes": list(set(key_hashes.values())), "event_ids": json.dumps(key_hashes)}
+    rows = fetch_by_index(LOAD_WAITS, parameters)
+    return {event_id: {"due_at": due_at, "awaited_key": key} for event_id, due_at, key in rows}
 
 
 FILL_IN_NAMES = f"""

@@ -11,6 +11,7 @@ from django.db import connection
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import NewMessage, dumps
 from jobs.outbox import PUBLISHING, REACHED, write_messages
+from jobs.queue import dead_letter_rows
 from jobs.queue.leases import RecordStatement
 
 
@@ -197,10 +198,12 @@ def read_name(event_id: str) -> str | None:
     return next((name for (name,) in rows), None)
 
 
+# Those of the result `r`. With the result's own collation, Postgres could not use their index.
+DEAD_LETTERS = dead_letter_rows.of_event('r.event_id COLLATE "default"')
+IS_REDRIVEN = f"EXISTS (SELECT FROM {DEAD_LETTERS} l WHERE l.outcome IN ('queued', 'sent'))"
 FIND = f"""
 SELECT (SELECT body::text FROM jobs_message WHERE event_id = %(event_id)s ORDER BY id DESC LIMIT 1),
-       r.status = 'FAILED' AND EXISTS (
-           SELECT FROM jobs_deadletter WHERE event_id = %(event_id)s AND outcome IN ('queued', 'sent')),
+       r.status = 'FAILED' AND {IS_REDRIVEN},
        {COLUMNS}
 FROM jobs_task_result r WHERE r.event_id = %(event_id)s
 """
@@ -215,11 +218,10 @@ def find(event_id: str) -> tuple[str, TaskRow] | None:
     return None
 
 
-PURGE = """
+PURGE = f"""
 DELETE FROM jobs_task_result WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM jobs_task_result r
-    WHERE finished_at < %s
-      AND (status <> 'FAILED' OR NOT EXISTS (SELECT FROM jobs_deadletter WHERE event_id = r.event_id))
+    WHERE finished_at < %s AND (status <> 'FAILED' OR NOT EXISTS {DEAD_LETTERS})
     LIMIT %s FOR UPDATE SKIP LOCKED))
 """
 

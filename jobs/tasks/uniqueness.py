@@ -85,7 +85,7 @@ def release_key(message: Message) -> None:
 PURGE = """
 DELETE FROM jobs_task_unique_key WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM jobs_task_unique_key k
-    WHERE NOT EXISTS (SELECT FROM jobs_task_result r WHERE r.event_id = k.event_id AND r.finished_at IS NULL)
+    WHERE NOT EXISTS (SELECT FROM jobs_task_result r WHERE r.event_id = k.event_id AND r.finished_at IS NULL OFFSET 0)
     LIMIT %s FOR UPDATE SKIP LOCKED))
 """
 

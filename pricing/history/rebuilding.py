@@ -6,9 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 
-from django.db import transaction
-
-from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database import execute, fetch_tuples, joining_whole_tables
 from jobs.queue.message_log import applied_messages
 from pricing.events import SPECIAL_TERMS
 from pricing.history import moved_prices
@@ -76,8 +74,8 @@ SELECT (SELECT count(*) FROM derived),
          WHERE ({stored_row}) IS DISTINCT FROM ({derived_row})),
        (SELECT count(*) - count(DISTINCT event_id) FROM stored WHERE event_id IN (SELECT event_id FROM log))
          + (SELECT count(*) FROM stored WHERE event_id IN (SELECT event_id FROM log)
-              AND event_id NOT IN (SELECT event_id FROM derived)),
-       (SELECT count(*) FROM stored WHERE event_id NOT IN (SELECT event_id FROM log))
+              AND NOT EXISTS (SELECT FROM derived d WHERE d.event_id = stored.event_id)),
+       (SELECT count(*) FROM stored WHERE NOT EXISTS (SELECT FROM log WHERE log.event_id = stored.event_id))
 """
 
 
@@ -116,7 +114,8 @@ def compare_with_log(*, wines: Sequence[str] | None) -> Iterator[HistoryDifferen
             statement = COMPARE.format(
                 table=each.table, columns=each.columns, select=each.select(), stored_row=stored, derived_row=derived
             )
-            counts += fetch_tuples(statement, RULES)
+            with joining_whole_tables():
+                counts += fetch_tuples(statement, RULES)
         yield HistoryDifference(*map(sum, zip(*counts, strict=True)))
 
 
@@ -125,7 +124,7 @@ def rebuild(*, progress: Callable[[int, int], None]) -> None:
     wine_ids = [wine_id for (wine_id,) in fetch_tuples("SELECT DISTINCT key FROM applied ORDER BY key")]
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]
-        with transaction.atomic():
+        with joining_whole_tables():
             moved_prices.lock()
             for each in PROJECTIONS:
                 execute(DELETE.format(table=each.table), {"keys": batch})

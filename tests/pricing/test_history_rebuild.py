@@ -16,6 +16,7 @@ from pricing.history import rebuilding
 from pricing.models import Availability, PriceHistory
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
+from tests.helpers import rows_read
 from tests.helpers.cast import NOW, merchant, price, wine
 from tests.helpers.pricing.observed import seen
 
@@ -156,3 +157,32 @@ def test_a_rebuild_includes_availability() -> None:
 def test_a_dry_run_of_another_projection_is_refused(projection):
     with pytest.raises(CommandError, match="only works for price-history"):
         call_command("rebuild", projection, "--dry-run")
+
+
+COPY_MESSAGE = """
+INSERT INTO jobs_message (event_id, type, key, body)
+SELECT 'copy-' || n, type, key, body || jsonb_build_object('event_id', 'copy-' || n)
+FROM (SELECT * FROM jobs_message WHERE event_id = %(event_id)s) original, generate_series(1, %(count)s) AS n
+"""
+QUEUE_EVERY_THIRD = """
+INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
+SELECT s.id, 0, m.id, m.published_at, m.event_id, m.key FROM jobs_message m, jobs_subscription s
+WHERE s.name = 'price-history' AND m.event_id ^@ 'copy-' AND m.id % 3 = 0
+"""
+TABLES = ["jobs_message", "jobs_delivery", "jobs_deadletter", "pricing_pricehistory", "pricing_availability"]
+
+
+@pytest.mark.slow
+def test_a_rebuild_is_not_quadratic_with_stale_statistics_and_little_memory() -> None:
+    count, (event_id, *_) = 2_400, three_prices()[0]
+    with transaction.atomic(), connection.cursor() as cursor:
+        cursor.execute(COPY_MESSAGE, {"event_id": event_id, "count": count})
+        cursor.execute(QUEUE_EVERY_THIRD)
+        cursor.execute("SET LOCAL work_mem = '64kB'")
+        assert "Missing in the history: 1,600." in run()
+        PriceHistory.objects.filter(event_id=event_id).delete()
+        rows_read.believe_empty(TABLES)
+        with rows_read.counting_rows() as counts:
+            assert "Missing in the history: 1." in run()
+        transaction.set_rollback(True)
+    assert max(counts.values()) < 40 * count

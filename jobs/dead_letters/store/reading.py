@@ -14,7 +14,7 @@ from jobs.dead_letters.store.conditions import sql_conditions, where_clause
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import fetch_all, fetch_value
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
-from jobs.queue import ledger
+from jobs.queue import dead_letter_rows, ledger
 
 # One page of the list, newest first. An index returns the rows in order and the other conditions filter them, at most
 # `scan_limit` rows per page. If the scan ends at that limit, the last row it read comes too, with `matches` false.
@@ -240,12 +240,12 @@ def count_processed(messages: Sequence[DeadLetterMessage]) -> int:
 
 
 # Looks at a thousand dead letters of the selection.
-OTHER_SUBSCRIPTIONS = """
+OTHER_SUBSCRIPTIONS = f"""
 SELECT DISTINCT other.subscription_name
-FROM (SELECT event_id, subscription_name FROM jobs_deadletter WHERE {where} LIMIT 1000) selected
-JOIN jobs_deadletter other USING (event_id)
-WHERE other.waits_from IS NOT NULL AND other.subscription_name <> selected.subscription_name
-  AND NOT EXISTS (SELECT FROM jobs_deadletter WHERE id = other.id AND {where})
+FROM (SELECT event_id AS selected_event, subscription_name AS selected_subscription
+      FROM jobs_deadletter WHERE {{where}} LIMIT 1000) selected,
+     LATERAL {dead_letter_rows.of_event("selected_event")} other
+WHERE other.waits_from IS NOT NULL AND other.subscription_name <> selected_subscription AND ({{where}}) IS NOT TRUE
 ORDER BY 1
 """
 

@@ -12,7 +12,7 @@ from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
 from jobs.models import Subscription
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
-from jobs.queue import ledger
+from jobs.queue import dead_letter_rows, ledger
 
 
 def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
@@ -24,30 +24,31 @@ def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
 
 
 SAVE_OUTCOMES = """
-UPDATE jobs_deadletter l SET outcome = r.outcome, older = r.older,
-    sent_at = CASE WHEN r.outcome = 'sent' THEN clock_timestamp() END,
-    settled_at = CASE WHEN r.outcome <> 'sent' THEN clock_timestamp() END
-FROM jsonb_to_recordset(%s::jsonb) AS r (id bigint, outcome text, older boolean)
-WHERE l.id = r.id AND l.redrive_id = %s
+UPDATE jobs_deadletter l SET older = id = ANY (%(superseded)s::bigint[]), (outcome, sent_at, settled_at) = (
+    SELECT saved, CASE WHEN saved = 'sent' THEN clock_timestamp() END,
+           CASE WHEN saved <> 'sent' THEN clock_timestamp() END
+    FROM jsonb_extract_path_text(%(outcomes)s::jsonb, l.id::text) AS saved)
+WHERE id = ANY (%(ids)s::bigint[]) AND redrive_id = %(redrive)s
 """
 
 
 def save_outcomes(redrive: int, outcomes: Mapping[int, str], *, superseded: set[int]) -> None:
     """Records the outcome of each dead letter just handled, by id."""
-    rows = [{"id": id_, "outcome": outcome, "older": id_ in superseded} for id_, outcome in outcomes.items()]
-    execute(SAVE_OUTCOMES, [dumps(rows), redrive])
+    parameters = {"ids": list(outcomes), "outcomes": dumps(outcomes), "superseded": list(superseded)}
+    execute(SAVE_OUTCOMES, {**parameters, "redrive": redrive})
 
 
 REFUSE = """
-UPDATE jobs_deadletter l SET decision = '', decided_at = NULL, decided_by = '', note = r.reason,
+UPDATE jobs_deadletter SET decision = '', decided_at = NULL, decided_by = '', note = %(notes)s::jsonb ->> id::text,
     waits_from = clock_timestamp(), outcome = 'refused', settled_at = clock_timestamp()
-FROM jsonb_to_recordset(%s::jsonb) AS r (id bigint, reason text) WHERE l.id = r.id
+WHERE id = ANY (%(ids)s::bigint[])
 """
 
 
 def refuse(reasons: Mapping[int, str]) -> None:
     """Makes dead letters that would fail again undecided, and notes the reason of each."""
-    execute(REFUSE, [dumps([{"id": id_, "reason": text[:500].replace("\x00", "�")} for id_, text in reasons.items()])])
+    notes = {id_: text[:500].replace("\x00", "�") for id_, text in reasons.items()}
+    execute(REFUSE, {"ids": list(notes), "notes": dumps(notes)})
 
 
 def fingerprints_not_refused(ids: Sequence[int]) -> list[str]:
@@ -110,13 +111,14 @@ def count_outcomes(redrive: int) -> dict[str, int]:
 
 
 # Reads the first 1,000 dead letters that failed again in a redrive. Each has a new dead letter of the next generation.
-FAILED_AGAIN = """
+FAILED_AGAIN = f"""
 WITH failed AS (
     SELECT event_id, subscription_name, generation FROM jobs_deadletter
     WHERE redrive_id = %s AND outcome = 'failed_again' ORDER BY id LIMIT 1000
 )
 SELECT (array_agg(l.error_class || ': ' || l.reason ORDER BY l.id))[1], count(*), min(l.id), l.fingerprint
-FROM failed JOIN jobs_deadletter l USING (event_id, subscription_name) WHERE l.generation = failed.generation + 1
+FROM failed, LATERAL {dead_letter_rows.of_event("failed.event_id")} l
+WHERE l.subscription_name = failed.subscription_name AND l.generation = failed.generation + 1
 GROUP BY l.fingerprint ORDER BY 2 DESC, 3 LIMIT 5
 """
 

@@ -36,6 +36,7 @@ from jobs.lib.database.statements import (
     fetch_tuples,
     fetch_value,
     finishes_in_time,
+    joining_whole_tables,
     now,
     time_limited,
 )
@@ -68,6 +69,7 @@ __all__ = [
     "is_postgres",
     "is_read_only",
     "is_unavailable",
+    "joining_whole_tables",
     "now",
     "outage",
     "pipelined",

@@ -134,8 +134,8 @@ DEFAULT_SETTINGS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_gener
 USE_INDEXES, USE_DEFAULTS = f"SELECT {INDEX_SETTINGS}", f"SELECT {DEFAULT_SETTINGS}"
 # While a table or a partial index is nearly empty, any index and a sort seem as cheap as the index that has the order.
 # That plan would later read a whole backlog.
-AVOID_SORTS = "set_config('enable_sort', 'off', true)"
-ALLOW_SORTS = "set_config('enable_sort', 'on', true)"
+AVOID_SORTS = "set_config('enable_sort', 'off', true), set_config('enable_incremental_sort', 'off', true)"
+ALLOW_SORTS = AVOID_SORTS.replace("'off'", "'on'")
 
 
 @contextmanager

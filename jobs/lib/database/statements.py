@@ -61,6 +61,18 @@ def fetch_all(sql: Statement, params: Parameters = None, *, using: str = DEFAULT
 
 
 @contextmanager
+def joining_whole_tables() -> Iterator[None]:
+    """Opens a transaction whose joins read each side once, for statements that compare many rows with many others.
+
+    With stale statistics the planner may expect a single row on one side, and read the other side anew for each.
+    """
+    with transaction.atomic():
+        execute("SET LOCAL enable_nestloop = off; SET LOCAL jit = off")  # a disabled step counts as worth compiling
+        yield
+        execute("SET LOCAL enable_nestloop TO DEFAULT")
+
+
+@contextmanager
 def time_limited(limit: timedelta) -> Iterator[None]:
     """Opens a transaction in which the server ends a statement that runs, or waits for a lock, for too long.
 

@@ -342,7 +342,7 @@ MUTATIONS = [
         "renewal without token",
         "I6",
         leasing.a_sleepers_renewal_touches_nothing,
-        edit_sql(leases, "     AND d.lease_token = h.token\n", "", "RENEW"),
+        edit_sql(leases, "AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint", "", "RENEW"),
     ),
     Mutation(
         "dead-lettering without token",
