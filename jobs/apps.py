@@ -28,7 +28,7 @@ class JobsConfig(AppConfig):
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)
-        from jobs.lib import logs, tracing
+        from jobs.lib import tracing
         from jobs.lib.database.sessions import set_up_session
         from jobs.queue import fixtures
 
@@ -43,7 +43,6 @@ class JobsConfig(AppConfig):
         setting_changed.connect(forget_declarations)
         setting_changed.connect(keep_router_first)
         connection_created.connect(set_up_session)
-        logs.use_standard_logging()
         tracing.set_up()
 
 

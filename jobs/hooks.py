@@ -14,14 +14,13 @@ from functools import cache, cached_property
 from importlib import import_module
 from typing import Any
 
-import structlog
-
 from jobs.conf import settings
 from jobs.lib.callbacks import Callback
+from jobs.lib.logs import Logger
 from jobs.lib.masking import mask_named_secrets
 from jobs.messages import Message, NewMessage
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 def load_declaration(setting: str, attribute: str, default: Any) -> Any:

@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import datetime
 
-import structlog
 from django.db import transaction
 from django.db.models.functions import Now
 
 from jobs.conf import settings
 from jobs.dead_letters import store
 from jobs.lib.database import execute, fetch_in_index_order, fetch_tuples, fetch_value
+from jobs.lib.logs import Logger
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
@@ -25,7 +25,7 @@ from jobs.queue import dead_letter_rows, ledger, priorities, routing
 from jobs.queue.declared import create_partition_rows
 from jobs.subscriptions import load_routes
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 MAX_PARTITIONS = 1_024

@@ -10,17 +10,17 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any, NamedTuple
 
-import structlog
 from django.db import transaction
 from django.db.backends.utils import CursorWrapper
 
 from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
+from jobs.lib.logs import Logger
 from jobs.messages import NOT_INHERITED, NewMessage, dumps
 from jobs.queue import declared, notifications, routing
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) -> list[str]:

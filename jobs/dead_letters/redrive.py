@@ -15,7 +15,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
-import structlog
 from django.db import connection, transaction
 
 from jobs.conf import settings
@@ -24,12 +23,13 @@ from jobs.dead_letters.redrive_rules import Finish, Send, Stop, Wait, next_actio
 from jobs.errors import PermanentError
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
 from jobs.lib import database
+from jobs.lib.logs import Logger
 from jobs.messages import Message, NewMessage
 from jobs.models.dead_letters import DeadLetterDecision, Redrive, RedriveOutcome
 from jobs.outbox import publish
 from jobs.queue import notifications, settle
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 RUN_REDRIVE = "run_redrive"  # the command that continues a redrive
 BATCH_INTERVAL = timedelta(seconds=1)
 POLL_INTERVAL = timedelta(milliseconds=500)  # while waiting for the outcome of sent dead letters

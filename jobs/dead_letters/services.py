@@ -16,7 +16,6 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-import structlog
 from django.db import transaction
 
 from jobs import labels
@@ -25,12 +24,13 @@ from jobs.dead_letters import dry_run, expiry, store
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.redrive import command, resume_abandoned
 from jobs.hooks import load_dead_letter_hooks
+from jobs.lib.logs import Logger
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
 from jobs.models.dead_letters import DeadLetterDecision, Redrive
 from jobs.outbox import publish
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 NO_SUCH_ID = -1
 
 

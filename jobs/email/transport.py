@@ -14,7 +14,6 @@ import time
 from contextlib import suppress
 from typing import Any
 
-import structlog
 from anymail.exceptions import AnymailAPIError, AnymailError, AnymailRecipientsRefused
 from django.core.mail import EmailMessage
 from django.core.mail.backends.base import BaseEmailBackend
@@ -28,8 +27,9 @@ from jobs.email.provider import create_backend
 from jobs.errors import AwayError, PermanentError, RefusedError, RejectedError
 from jobs.lib import tracing
 from jobs.lib.http.retry_after import parse_retry_after
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 SENT, REFUSED = "sent", "refused"  # results of `deliver`
 
 

@@ -14,7 +14,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 from datetime import UTC, datetime
 
-import structlog
 from django.db import Error
 from django.db.models import Max, Min, Sum
 
@@ -56,6 +55,7 @@ from jobs.lib.database import (
     time_limited,
 )
 from jobs.lib.database.errors import DISK_FULL
+from jobs.lib.logs import Logger
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
@@ -65,7 +65,7 @@ from jobs.processes import registry
 from jobs.queue import declared, settle
 from jobs.scheduler.job import load_schedule
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 NAME = "watchman"
 
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from datetime import datetime, timedelta
 
-import structlog
 from django.db.models import Q
 from django.db.models.functions import Now
 
@@ -24,9 +23,10 @@ from jobs.hooks import load_declaration
 from jobs.incidents.emails import compose_email
 from jobs.incidents.webhook import post_webhook
 from jobs.lib.database import in_transaction, time_limited
+from jobs.lib.logs import Logger
 from jobs.models import Incident, IncidentNotification
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 Change = IncidentNotification.Change
 Channel = IncidentNotification.Channel
 CLAIM_SECONDS = 60  # for how long a notification belongs to the process that sends it

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 
-import structlog
 from django.db import transaction
 from django.db.models import Q
 from django.db.models.functions import Now
@@ -25,9 +24,10 @@ from jobs.incidents.rules import IncidentStep, find_cause, next_step
 from jobs.incidents.runbooks import all_alarms, default_title, released_name
 from jobs.lib.database import fetch_value
 from jobs.lib.database.schemas import SCHEMA_KEY
+from jobs.lib.logs import Logger
 from jobs.models import Incident
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 EVALUATION_LOCK = 0x77696E65  # an arbitrary number that no other advisory lock uses
 
 

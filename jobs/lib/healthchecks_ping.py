@@ -5,13 +5,12 @@ Guarantee: a ping takes at most settings.MONITOR_TIMEOUT and raises no error. Do
 
 from __future__ import annotations
 
-import structlog
-
 from jobs.conf import settings
 from jobs.lib.database import in_transaction
 from jobs.lib.http.client import LateAnswerError, NoAnswerError, request
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 def ping(path: str) -> None:

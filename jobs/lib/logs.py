@@ -1,6 +1,7 @@
-"""Passes the queue's log lines to Python's logging, as loggers below `jobs`, in projects that do not set up structlog.
+"""Provides the queue's loggers. They write to structlog if the project configures it, and else to Python's `logging`.
 
-Left alone, structlog would print every line of every level to standard output, and ignore Django's LOGGING.
+Left alone, structlog would print every line of every level to standard output, and ignore Django's LOGGING. The queue
+never configures it, because there is one configuration for the whole process, and that is the project's.
 """
 
 import logging
@@ -12,30 +13,23 @@ from structlog.typing import EventDict
 _FIELDS = structlog.processors.LogfmtRenderer(bool_as_flag=False)
 
 
-def use_standard_logging() -> None:
-    """Sends our log lines through Python's `logging`, unless the project has configured structlog.
+class Logger:
+    """Has the methods of a structlog logger. It decides at each line, since a project may configure structlog late."""
 
-    The project's own structlog loggers print as before.
-    """
-    if structlog.is_configured():
-        return
-    usual = structlog.get_config()
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._configured = structlog.get_logger(name)
 
-    def make_logger(name: object = "", *more: object) -> Any:
-        is_ours = isinstance(name, str) and name.startswith("jobs.")
-        return logging.getLogger(str(name)) if is_ours else usual["logger_factory"](name, *more)
-
-    def render(logger: Any, level: str, line: Any) -> Any:
-        if isinstance(logger, logging.Logger):
-            return _as_arguments(structlog.contextvars.merge_contextvars(logger, level, line))
-        for processor in usual["processors"]:
-            line = processor(logger, level, line)
-        return line
-
-    structlog.configure(processors=[render], logger_factory=make_logger)
+    def __getattr__(self, method: str) -> Any:
+        logger = self._configured if structlog.is_configured() else _wrap_standard_logger(self._name)
+        return getattr(logger, method)
 
 
-def _as_arguments(line: EventDict) -> tuple[tuple[str], dict[str, Any]]:
+def _wrap_standard_logger(name: str) -> Any:
+    return structlog.wrap_logger(logging.getLogger(name), [structlog.contextvars.merge_contextvars, _as_arguments])
+
+
+def _as_arguments(_logger: object, _level: str, line: EventDict) -> tuple[tuple[str], dict[str, Any]]:
     event, error = line.pop("event"), line.pop("exc_info", None)
     return (f"{event} {_FIELDS(None, '', line)}".rstrip(),), {"exc_info": error}
 

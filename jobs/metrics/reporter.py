@@ -13,11 +13,11 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-import structlog
 from django.db import Error, connection, transaction
 
 from jobs.conf import settings
 from jobs.lib.database import Recovery, execute
+from jobs.lib.logs import Logger
 from jobs.messages import dumps
 from jobs.metrics.counters import Counts, worker_counters
 from jobs.metrics.queue_sampler import limit_waits
@@ -25,7 +25,7 @@ from jobs.processes import registry
 from jobs.processes.registry import process_name
 from jobs.queue.settle import storable
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 KIND = "worker"
 IDLE_SECONDS = 2.0  # between the heartbeats of an idle worker; monitors accept WORKER_SILENT_AFTER
 

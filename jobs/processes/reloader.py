@@ -17,14 +17,14 @@ from importlib import import_module
 from pathlib import Path
 from types import FrameType
 
-import structlog
 from django.core.management import CommandError
 
+from jobs.lib.logs import Logger
 from jobs.lib.task_discovery import task_modules
 from jobs.processes import own_files
 from jobs.processes.subprocesses import STOP_SIGNALS
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 LIFELINE = "JOBS_RELOADER_LIFELINE"  # the environment variable with the end of a pipe, which closes when we end
 POLL_MILLISECONDS = 200

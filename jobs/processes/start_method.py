@@ -16,16 +16,16 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-import structlog
 from django.conf import settings
 from django.core.management import CommandError
 
+from jobs.lib.logs import Logger
 from jobs.processes import exporters, own_files
 
 with suppress(ImportError):  # Windows lacks it, and loads this module without ever starting a process
     import fcntl
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 VARIABLE = "JOBS_START_METHOD"  # of the environment: "fork" or "fresh" replaces our decision
 OPEN_FILES = Path("/proc/self/fd")

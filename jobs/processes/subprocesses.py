@@ -23,7 +23,6 @@ from pathlib import Path
 from typing import NoReturn
 
 import django
-import structlog
 from django.apps import apps
 from django.core.management import CommandError
 from django.db import connections
@@ -31,9 +30,10 @@ from django.db import connections
 from jobs.lib import tracing
 from jobs.lib.database.process_connections import as_queue_process
 from jobs.lib.garbage_collection import loading_code
+from jobs.lib.logs import Logger
 from jobs.processes import forking, fresh, own_files, start_method
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 POLL_SECONDS = 0.02

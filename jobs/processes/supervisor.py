@@ -14,14 +14,13 @@ from dataclasses import dataclass
 from functools import partial
 from types import FrameType
 
-import structlog
-
 from jobs.conf import settings
+from jobs.lib.logs import Logger
 from jobs.processes import own_files
 from jobs.processes.liveness import Liveness, LivenessServer
 from jobs.processes.subprocesses import HURRY_SIGNAL, STOP_SIGNALS, Subprocess
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 # The first and the longest delay between restarts. It doubles while a program keeps exiting soon after it starts.

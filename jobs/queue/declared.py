@@ -5,16 +5,15 @@ from __future__ import annotations
 import sys
 from functools import lru_cache
 
-import structlog
-
 from jobs.conf import settings
 from jobs.lib.database import execute
+from jobs.lib.logs import Logger
 from jobs.messages import is_task
 from jobs.models import Subscription
 from jobs.queue.months import ensure_message_partitions
 from jobs.subscriptions import load_routes
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 CREATE_PARTITION_ROWS = """
 INSERT INTO jobs_partition (subscription_id, part)

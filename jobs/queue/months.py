@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from datetime import datetime
 
-import structlog
 from django.db import OperationalError, transaction
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value, is_locked
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 MONTHS_AHEAD = 3

@@ -15,7 +15,6 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 
 import psycopg
-import structlog
 from django.db import connection
 from psycopg.pq import ExecStatus
 
@@ -23,9 +22,10 @@ from jobs.conf import settings
 from jobs.lib.database import Recovery, execute
 from jobs.lib.database.schemas import CHANNEL_SUFFIX
 from jobs.lib.database.sessions import connect_directly
+from jobs.lib.logs import Logger
 from jobs.queue import Partition
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 CHANNEL = "jobs_ready"

@@ -7,14 +7,13 @@ from contextlib import AbstractContextManager
 from datetime import date, datetime, time
 from zoneinfo import ZoneInfo
 
-import structlog
-
+from jobs.lib.logs import Logger
 from jobs.lib.time_format import read_time
 from jobs.scheduler import cron, store, task_runs
 from jobs.scheduler.job import Job, ProgressCallback, Run
 from jobs.scheduler.runner import RunResult, execute_run
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class JobRunningError(Exception):

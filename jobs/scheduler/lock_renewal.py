@@ -6,15 +6,15 @@ import os
 import threading
 import time
 
-import structlog
 from django.db import Error, connection
 
 from jobs.conf import settings
+from jobs.lib.logs import Logger
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run
 from jobs.slots import SlotOutcome
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 EXIT_CODE_OVERTIME = 70
 CHECK_SECONDS = 1.0

@@ -10,11 +10,11 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
 
-import structlog
 from django.db import OperationalError, connection
 
 from jobs.conf import settings
 from jobs.lib.database import leftovers
+from jobs.lib.logs import Logger
 from jobs.processes import own_files, sigterm
 from jobs.processes.subprocesses import Subprocess
 from jobs.scheduler import store
@@ -23,7 +23,7 @@ from jobs.scheduler.runner import execute_run, record_crash
 from jobs.slots import SlotOutcome
 from jobs.worker.retries import reason_of
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 NO_CONNECTION = 75  # the exit code of a run that could not begin: EX_TEMPFAIL
 

@@ -19,6 +19,7 @@ from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.lib import database, healthchecks_ping, sentry, tracing
 from jobs.lib.database import connection_is_lost
 from jobs.lib.database.waiting import ConnectionWait
+from jobs.lib.logs import Logger
 from jobs.processes import sigterm
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
@@ -27,7 +28,7 @@ from jobs.slots import SlotOutcome
 from jobs.worker.handler_calls import HANDLER_ERRORS, call
 from jobs.worker.retries import FailureKind, classify, longest_backoff, reason_of
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class RunResult(StrEnum):

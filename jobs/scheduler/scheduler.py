@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 from itertools import islice
 
-import structlog
 from django.db import transaction
 
 from jobs.conf import settings
 from jobs.lib import database
+from jobs.lib.logs import Logger
 from jobs.processes import registry
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job
@@ -24,7 +24,7 @@ from jobs.scheduler.run_processes import RunProcesses
 from jobs.scheduler.runner import recover_expired_runs
 from jobs.slots import SlotOutcome
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 CHECK_PROCESSES_SECONDS = 0.5
 MAX_SLOTS_PER_TRANSACTION = 5_000
 MAX_LOGGED_SLOTS = 20

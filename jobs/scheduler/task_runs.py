@@ -10,19 +10,19 @@ import json
 from collections.abc import Iterable
 from datetime import datetime
 
-import structlog
 from django.utils.module_loading import import_string
 
 from jobs.conf import settings
 from jobs.errors import PermanentError
 from jobs.lib import healthchecks_ping
+from jobs.lib.logs import Logger
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.scheduled_task import ScheduledTask
 from jobs.slots import SlotOutcome
 from jobs.tasks import store as tasks_store
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 def enqueue_task(scheduled: ScheduledTask, run: Run) -> bool:

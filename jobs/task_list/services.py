@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-import structlog
 from django.db import OperationalError, transaction
 
 from jobs.conf import settings
@@ -22,6 +21,7 @@ from jobs.dead_letters import services as dead_letter_services
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.store import write_audit
 from jobs.lib import database
+from jobs.lib.logs import Logger
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.queue import Partition, delays, withdrawal
 from jobs.task_list import backlog, selectors
@@ -30,7 +30,7 @@ from jobs.task_list.store import ListedStatus, ListedTask
 from jobs.tasks import cancelling
 from jobs.tasks.store import mark_due
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 # Workers lock the same rows in another order. A batch gives way long before Postgres would look for a deadlock.
 GIVE_WAY = "SET LOCAL lock_timeout = '200ms'"
 

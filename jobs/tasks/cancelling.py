@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-import structlog
 from django.db import transaction
 from django.utils import timezone
 
+from jobs.lib.logs import Logger
 from jobs.messages import UNSTORABLE
 from jobs.queue import Partition, notifications, withdrawal
 from jobs.tasks.store import lock_state, mark_cancelled, read_name
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 CANCELLED = {"exception_class_path": "jobs.errors.TaskCancelledError", "traceback": "The task was cancelled.\n"}
 
 

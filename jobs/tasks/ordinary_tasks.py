@@ -11,9 +11,8 @@ from datetime import timedelta
 from functools import partial
 from typing import NamedTuple
 
-import structlog
-
 from jobs.errors import ChildDiedError
+from jobs.lib.logs import Logger
 from jobs.messages import Message
 from jobs.queue.leases import RecordStatement
 from jobs.tasks import attempts, backport, one_at_a_time, store
@@ -23,7 +22,7 @@ from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskSuccess
 from jobs.worker.external.children.handler import InChildren
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class Performed(NamedTuple):

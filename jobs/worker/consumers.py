@@ -13,16 +13,15 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any, Protocol
 
-import structlog
-
 from jobs.conf import settings
 from jobs.lib import contexts
 from jobs.lib.database import Recovery, close_connection
+from jobs.lib.logs import Logger
 from jobs.queue import ISOLATED, SHARED
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.watchdog import Activity
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 # Of VISIBILITY_TIMEOUT: the longest pause before a consumer reconnects. Others leave its leases alone for longer.
 RECONNECT_SHARE = 1 / 6
 

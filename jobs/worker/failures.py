@@ -14,7 +14,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
 
-import structlog
 from django.db import transaction
 
 from jobs.conf import settings
@@ -33,6 +32,7 @@ from jobs.errors import (
 )
 from jobs.hooks import origin_of
 from jobs.lib import database, sentry, tracing
+from jobs.lib.logs import Logger
 from jobs.lib.masking import mask_plain_text
 from jobs.messages import Message, NewMessage, is_task, task_name
 from jobs.metrics.counters import worker_counters
@@ -47,7 +47,7 @@ from jobs.worker.error_copies import traceback_of
 from jobs.worker.handler_calls import HANDLER_ERRORS, current_session, handler_failed, raise_if_disconnected
 from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortest_wait
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
 POSTPONED_SECONDS = 0.1
 MAX_MASKED = 4_000  # characters; more than is stored

@@ -12,19 +12,19 @@ from functools import partial
 from typing import Any
 
 import psycopg
-import structlog
 from django.db import DEFAULT_DB_ALIAS, Error, OperationalError, connection, connections, transaction
 from django.dispatch import Signal
 from psycopg.pq import TransactionStatus
 
 from jobs.errors import BrokenTransactionError, HandlerResultError
 from jobs.lib.database import StaleSessionError, connection_is_lost, describe_error, wrap_commit_callbacks
+from jobs.lib.logs import Logger
 from jobs.messages import Message
 from jobs.subscriptions import Prepare
 from jobs.worker.retries import CRASHES, reason_of
 from jobs.worker.watchdog import Activity
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 HANDLER_ERRORS: tuple[type[BaseException], ...] = (Exception, CancelledError, BaseExceptionGroup, *CRASHES)
 handler_failed = Signal()  # with `error` and `event_id`; jobs.testing raises what it receives
 

@@ -15,12 +15,12 @@ from datetime import timedelta
 from typing import Any
 
 import psycopg
-import structlog
 from django.db import DEFAULT_DB_ALIAS, connections
 
 from jobs.conf import settings
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 AFTER_CUT_SHARE = 1 / 6  # of VISIBILITY_TIMEOUT: how long a handler has to return once its connection is cut
 
 

@@ -14,14 +14,14 @@ from contextlib import nullcontext, suppress
 from typing import Any
 
 import psycopg
-import structlog
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.db.backends.signals import connection_created
 
 from jobs.lib.database.errors import describe_error
 from jobs.lib.database.sessions import connect_directly
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 OWN_NAME_BYTES = 24  # of the project's own name for its sessions. The server keeps 63, and a pooler may add to them
 PATIENCE_SECONDS = 10.0

@@ -14,7 +14,6 @@ from typing import Any, Self
 from weakref import WeakSet
 
 import psycopg
-import structlog
 from django.db import DEFAULT_DB_ALIAS, DatabaseError, OperationalError, connections
 from django.db.backends.utils import CursorDebugWrapper, CursorWrapper
 from psycopg.pq import ExecStatus, PipelineStatus, TransactionStatus
@@ -22,8 +21,9 @@ from psycopg.pq import ExecStatus, PipelineStatus, TransactionStatus
 from jobs.conf import settings
 from jobs.lib.database.errors import StaleSessionError, sqlstate
 from jobs.lib.database.vendor import require_postgres
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 _examined_sessions: WeakSet[object] = WeakSet()
 
 

@@ -11,7 +11,6 @@ from contextlib import suppress
 from typing import Any
 
 import psycopg
-import structlog
 from django.db import Error, connection, connections
 
 from jobs.conf import settings
@@ -27,8 +26,9 @@ from jobs.lib.database.errors import (
     sqlstate,
 )
 from jobs.lib.database.statements import fetch_value
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class Outage:

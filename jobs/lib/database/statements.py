@@ -7,7 +7,6 @@ from contextlib import contextmanager
 from datetime import datetime, timedelta
 from typing import Any
 
-import structlog
 from django.db import DEFAULT_DB_ALIAS, OperationalError, connection, connections, transaction
 from psycopg.rows import namedtuple_row
 from psycopg.sql import Composed
@@ -15,8 +14,9 @@ from psycopg.sql import Composed
 from jobs.conf import settings
 from jobs.lib.database.errors import ran_out_of_time, sqlstate
 from jobs.lib.database.vendor import require_postgres
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 Statement = str | Composed

@@ -18,14 +18,14 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
-import structlog
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from jobs.conf import settings
 from jobs.lib.database.errors import describe_error, is_out_of_connections
+from jobs.lib.logs import Logger
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 SHORTEST_PAUSE, LONGEST_PAUSE = 0.1, 2.0  # seconds between two tries
 _current_wait: ContextVar[ConnectionWait | None] = ContextVar("connection_wait", default=None)
 

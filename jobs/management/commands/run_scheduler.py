@@ -1,18 +1,18 @@
 from typing import Any
 
-import structlog
 from django.db import Error
 
 from jobs.conf import settings
 from jobs.lib import database, logs
 from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.lib.logs import Logger
 from jobs.processes import loops, registry, subprocesses, supervisor
 from jobs.processes.command import ProcessCommand
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.run_processes import RunProcesses
 from jobs.scheduler.scheduler import Scheduler
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class Command(ProcessCommand):

@@ -1,14 +1,14 @@
 from typing import Any
 
-import structlog
 from django.db import Error
 
 from jobs.incidents.monitor import Monitor
 from jobs.lib import logs
+from jobs.lib.logs import Logger
 from jobs.processes import loops, registry, subprocesses, supervisor
 from jobs.processes.command import ProcessCommand
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 class Command(ProcessCommand):

@@ -18,15 +18,15 @@ from dataclasses import fields
 from datetime import datetime, timedelta
 from enum import Enum, auto
 
-import structlog
 from django.db import transaction
 
 from jobs.conf import settings
 from jobs.lib import database
 from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.logs import Logger
 from jobs.worker.external.breaker_rules import BreakerRow
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 COLUMNS = tuple(field.name for field in fields(BreakerRow))

@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from itertools import repeat
 
-import structlog
 from django.db import transaction
 
 from jobs.conf import settings
 from jobs.errors import LeaseLostError, PermanentError, StoppedError, TransientError
 from jobs.lib import tracing
 from jobs.lib.database import connection_is_lost, database_is_unavailable, sqlstate
+from jobs.lib.logs import Logger
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
@@ -39,7 +39,7 @@ from jobs.worker.handler_calls import (
 from jobs.worker.retries import Retry, reason_of
 from jobs.worker.watchdog import Activity
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 MAX_WAITING = 32  # effects that have released their slot
 DUPLICATE_DELAY_SECONDS = 1.0  # how long a second delivery of an event waits for the first
 BUSY_SECONDS = 1.0  # how long a result waits for a database that is locked, full or read-only

@@ -12,13 +12,12 @@ import threading
 from collections.abc import Callable
 from functools import partial
 
-import structlog
-
 from jobs.conf import settings
+from jobs.lib.logs import Logger
 from jobs.processes.launcher import GroupLeader, Launcher
 from jobs.processes.supervisor import Heartbeat
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 # Handles the suspects of the named subscription until there are none, and returns the exit code. It has to suit pickle.
 HandleSuspects = Callable[[str, Heartbeat], int]

@@ -8,15 +8,15 @@ from collections.abc import Collection
 from contextlib import suppress
 from importlib import import_module
 
-import structlog
 from django.conf import settings
 from django.urls import reverse
 
+from jobs.lib.logs import Logger
 from jobs.lib.task_discovery import task_modules
 from jobs.messages import is_task
 from jobs.subscriptions import load_routes
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 
 def import_task_modules(subscriptions: Collection[str] = ()) -> None:

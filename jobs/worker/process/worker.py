@@ -18,11 +18,10 @@ from functools import partial
 from types import FrameType
 from typing import Any
 
-import structlog
-
 from jobs.conf import settings
 from jobs.lib.database import Recovery, close_connection
 from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.lib.logs import Logger
 from jobs.metrics.reporter import KIND, MetricsReporter
 from jobs.processes import registry, sigterm
 from jobs.processes.launcher import Launcher
@@ -39,7 +38,7 @@ from jobs.worker.process.groups import groups
 from jobs.worker.process.isolation import Isolation
 from jobs.worker.process.reporter_watchdog import ReporterWatchdog
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 REPORT_SECONDS = 30
 HURRY_SECONDS = 0.1  # how soon a stopping worker notices that it should hurry
 LAST_ROUND_SECONDS = 1.5  # after the grace, for what consumers are just doing

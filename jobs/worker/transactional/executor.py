@@ -17,6 +17,7 @@ from django.db import connection, transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib import tracing
+from jobs.lib.logs import Logger
 from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
 from jobs.queue import batches, ledger, markers
@@ -30,7 +31,7 @@ from jobs.worker.transactional.batch_sizes import BatchSize, SlowBatchError, Tim
 from jobs.worker.transactional.poison import find_poison
 from jobs.worker.watchdog import Activity
 
-log = structlog.get_logger(__name__)
+log = Logger(__name__)
 
 # A worker reports a failure within milliseconds. A marker that is still set after this time was a crash.
 CRASH_GRACE_SECONDS = 0.05
