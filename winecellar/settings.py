@@ -542,6 +542,7 @@ TEMPLATES = [
                 "alerts.views.inbox.unread_count",
             ],
             "builtins": ["winecellar.templatetags.cellar", "pricing.templatetags.pictures"],
+            "libraries": {"breadcrumbs": "jobs.templatetags.jobs_breadcrumbs"},  # its name up to 0.6.0
         },
     },
 ]

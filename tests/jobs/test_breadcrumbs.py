@@ -10,7 +10,7 @@ from tests import ROOT
 
 
 def test_breadcrumbs_use_the_element_that_the_admin_has_styles_for() -> None:
-    source = '{% load breadcrumbs %}{% breadcrumbs "Incidents" "admin:jobs_incident_changelist" title %}'
+    source = '{% load jobs_breadcrumbs %}{% breadcrumbs "Incidents" "admin:jobs_incident_changelist" title %}'
     html = Template(source).render(Context({"title": "<late>"}))
     [element] = re.findall(r'<(\w+) class="breadcrumbs">', html)
     assert f"{element}.breadcrumbs {{" in Path(finders.find("admin/css/base.css")).read_text()
