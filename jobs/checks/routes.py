@@ -79,6 +79,12 @@ def check_routes(**_: Any) -> Iterable[CheckMessage]:
                 hint="External handlers run in parallel and cannot keep an order.",
                 id="jobs.E007",
             )
+        if route.ordered and route.salt > 1:
+            yield Warning(
+                f"{route.name!r} is ordered, but its salt lets several workers handle one key at once, in any order.",
+                hint="Remove the salt. If the handler is correct even then, remove ordered=True instead.",
+                id="jobs.W008",
+            )
         if not 1 <= route.partitions <= 1024 or not 1 <= route.batch <= 10_000:
             yield Error(f"{route.name!r}: partitions must be 1 to 1,024 and batch 1 to 10,000.", id="jobs.E008")
         if not 1 <= route.attempt_limit <= MOST_ATTEMPTS or route.backoff_seconds < 0:

@@ -11,6 +11,7 @@ from django.core.checks import run_checks
 from django.db import connection
 from psycopg import IsolationLevel
 
+from jobs.checks import routes as route_checks
 from jobs.models import ScheduledJob, Subscription
 from jobs.scheduler.job import CatchUp, Job, Overlap, Zone
 from jobs.subscriptions import External, Route
@@ -82,6 +83,17 @@ def test_routes_that_cannot_work_are_refused(
     monkeypatch.setitem(__import__("sys").modules, "routes_under_test", module)
     settings.QUEUE_ROUTES = "routes_under_test"
     assert check in ids()
+
+
+@pytest.mark.parametrize(("ordered", "salt", "found"), [(True, 4, ["jobs.W008"]), (True, 1, []), (False, 4, [])])
+def test_salt_on_an_ordered_route_is_a_warning_that_stops_no_project(
+    monkeypatch: pytest.MonkeyPatch, ordered: bool, salt: int, found: list[str]
+) -> None:
+    route = Route("rollup", ("t.x",), nothing, ordered=ordered, salt=salt)
+    monkeypatch.setattr(route_checks, "declared_routes", lambda: [route])
+    messages = list(route_checks.check_routes())
+    assert [message.id for message in messages] == found
+    assert not any(message.is_serious() for message in messages)
 
 
 def job(name: str = "nightly", cron: str = "0 2 * * *", **changes: Any) -> Job:
