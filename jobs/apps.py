@@ -7,7 +7,7 @@ from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, post_save, pre_migrate, pre_save
 
 from jobs.conf import DEFAULTS, MODULES, PREFIX, project, settings, uses_plain_names
-from jobs.lib import deprecation
+from jobs.lib import deprecation, private_interfaces
 from jobs.router import install_router
 
 
@@ -19,6 +19,7 @@ class JobsConfig(AppConfig):
     def __init__(self, *args: Any) -> None:
         """Completes the project's settings. This runs before any model is imported."""
         super().__init__(*args)
+        private_interfaces.require_for_start()
         # A project that names its modules without the prefix may also read our defaults from Django's settings.
         if uses_plain_names():
             for name in DEFAULTS:

@@ -8,8 +8,10 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any, NoReturn
 
-from django.views.debug import SafeExceptionReporterFilter, get_default_exception_reporter_filter
+from django.utils.module_loading import import_string
+from django.views.debug import SafeExceptionReporterFilter
 
+from jobs.conf import settings
 from jobs.exact_json import dumps_readable
 
 MASK = "••••"
@@ -21,7 +23,7 @@ _PASSWORD_IN_URL = re.compile(r"(://[^\s/:@]*:)[^\s/@]+(?=@)")
 
 def is_secret_name(name: str) -> bool:
     """Returns whether a name matches `hidden_settings` of the project's DEFAULT_EXCEPTION_REPORTER_FILTER."""
-    reporter_filter = get_default_exception_reporter_filter()
+    reporter_filter = import_string(settings.DEFAULT_EXCEPTION_REPORTER_FILTER)()
     return bool(getattr(reporter_filter, "hidden_settings", SafeExceptionReporterFilter.hidden_settings).search(name))
 
 

@@ -8,7 +8,7 @@ from django.core.checks import CheckMessage, register
 from gunicorn.arbiter import Arbiter  # type: ignore[import-untyped]
 from gunicorn.workers.gthread import ThreadWorker  # type: ignore[import-untyped]
 
-from jobs.checks.libraries import report_missing_methods
+from jobs.lib.private_interfaces import report_missing
 
 
 @register()
@@ -18,11 +18,11 @@ def check_overridden_methods(**_: Any) -> list[CheckMessage]:
 
 def _check_gunicorn() -> Iterator[CheckMessage]:
     """For gunicorn_conf.py and serve.py."""
-    yield from report_missing_methods("gunicorn", ThreadWorker, "get_thread_pool", "handle", "murder_keepalived")
-    yield from report_missing_methods("gunicorn", Arbiter, "start", "manage_workers")
+    yield from report_missing("gunicorn", ThreadWorker, "get_thread_pool", "handle", "murder_keepalived")
+    yield from report_missing("gunicorn", Arbiter, "start", "manage_workers")
 
 
 def _check_allauth() -> Iterator[CheckMessage]:
     """For security/rate_limits.py."""
     methods = ("_get_login_attempts_cache_key", "_rollback_login_failed_rl_usage")
-    yield from report_missing_methods("django-allauth", DefaultAccountAdapter, *methods)
+    yield from report_missing("django-allauth", DefaultAccountAdapter, *methods)

@@ -1,4 +1,4 @@
-"""Holds the queue's uses of Django's private interfaces, apart from waiting.py. pyproject.toml bounds the version.
+"""Reads and changes private state of Django's transactions and signals. jobs/checks/libraries.py checks that it exists.
 
 Each prevents a fault that users would see, and Django has no public way to do it.
 """

@@ -4,7 +4,7 @@ A task may have sent an email before its first query, so it must not start again
 once: the queue works without it, and a task that waited would keep its slot and its locks.
 
 Django has no hook for a failed connection, so the queue's processes wrap `BaseDatabaseWrapper.connect`, which all
-backends share. pyproject.toml bounds Django's version.
+backends share. jobs/checks/libraries.py checks that it exists.
 """
 
 from __future__ import annotations
