@@ -7,8 +7,6 @@ part is the same, byte for byte, until the next one.
 from __future__ import annotations
 
 import hashlib
-from dataclasses import dataclass
-from datetime import datetime
 from typing import Any
 
 from django.contrib import admin
@@ -20,24 +18,15 @@ from django.urls import path
 from django.utils.decorators import method_decorator
 
 from jobs import views
+from jobs.admin.attention import find_attention
 from jobs.admin.base import QueueAdmin
+from jobs.admin.job_items import list_jobs
 from jobs.admin.subscription_rows import list_rows
-from jobs.conf import settings
-from jobs.dead_letters.store import counting
 from jobs.incidents import runbook_pages
-from jobs.incidents.alarms import BREAKER_ALARMS, Condition
-from jobs.incidents.job_facts import read_job_facts
-from jobs.incidents.rules import WORKER_SILENT_AFTER, check_breakers, check_job
-from jobs.incidents.runbooks import next_page, runbook_url
-from jobs.incidents.selectors import CurrentState, current_state, last_checked_at, list_symptoms, name_symptom
-from jobs.incidents.snapshot import JobHeartbeat, MetricsSnapshot, read_metrics
+from jobs.incidents.rules import find_unreplaced
+from jobs.incidents.snapshot import read_metrics
 from jobs.lib import database
-from jobs.lib.time_format import span
-from jobs.metrics.calculations import time_since
-from jobs.models import Incident, Process, Subscription
-from jobs.scheduler.job import load_schedule
-
-JOB_PROBLEMS = {"job-overdue": "late", "job-stuck": "stuck", "job-failed": "failed"}  # by alarm
+from jobs.models import Process, Subscription
 
 
 @admin.register(Subscription)
@@ -101,113 +90,17 @@ class SubscriptionAdmin(QueueAdmin):
         return part, f'"{hashlib.sha256(part.encode()).hexdigest()[:24]}"'
 
 
-@dataclass(frozen=True)
-class JobItem:
-    """A scheduled job. `problem` is a word such as “failed”, or empty if the job is healthy."""
-
-    name: str
-    problem: str
-    description: str
-
-
-@dataclass(frozen=True)
-class IncidentItem:
-    """An open incident. `next_page`: the label and the path of its button. `symptoms`: their names."""
-
-    incident: Incident
-    current: CurrentState
-    age: str
-    symptoms: list[str]
-    next_page: tuple[str, str]
-    runbook: str
-
-
 def _load_context() -> dict[str, Any]:
     snapshot = read_metrics(database.now(), as_counted=True)
-    rows, jobs = list_rows(snapshot), _list_jobs(snapshot)
-    attention = {
-        "incidents": _list_incidents(snapshot),
-        "unavailable": _list_unavailable(snapshot),
-        "dead_workers": _list_dead_workers(snapshot),
-        "no_worker": not snapshot.workers,
-        "no_scheduler": not any(process.kind == "scheduler" for process in snapshot.processes),
-        "no_monitor": not snapshot.has_monitor,
-        "dead_letters": _count_dead_letters(snapshot),
-        "unsubscribed": snapshot.unsubscribed,
-        "subscriptions": [row for row in rows if row.state.level],
-        "jobs": [job for job in jobs if job.problem],
-    }
+    rows, jobs = list_rows(snapshot), list_jobs(snapshot)
+    dead_workers = find_unreplaced(Process.objects.filter(kind="worker"), snapshot.now)
     return {
         "snapshot": snapshot,
-        "attention": attention if any(attention.values()) else None,
+        "attention": find_attention(snapshot, rows, jobs, dead_workers),
         "active_rows": [row for row in rows if not row.is_idle],
         "idle_rows": [row for row in rows if row.is_idle],
-        "healthy_jobs": [job for job in jobs if not job.problem],
+        "dead_workers": dead_workers,
+        "jobs": jobs,
+        "healthy_jobs": [job for job in jobs if not job.problems],
         "other_processes": [process for process in snapshot.processes if process.kind != "worker"],
     }
-
-
-def _list_incidents(snapshot: MetricsSnapshot) -> list[IncidentItem]:
-    """Returns incidents by urgency: ongoing before ended, then unacknowledged first, then pages before warnings."""
-
-    def order(item: IncidentItem) -> tuple[object, ...]:
-        incident = item.incident
-        is_page = incident.severity == Incident.Severity.PAGE
-        return item.current.is_over, incident.acknowledged_at is not None, not is_page, -incident.pk
-
-    checked_at = last_checked_at()
-    return sorted((_build_incident(i, snapshot.now, checked_at) for i in snapshot.incidents), key=order)
-
-
-def _build_incident(incident: Incident, now: datetime, checked_at: datetime | None) -> IncidentItem:
-    symptoms = [name_symptom(each, of=incident) for each in list_symptoms(incident) if not each.closed_at]
-    age = span(time_since(incident.since, now))
-    current = current_state(incident, now=now, checked_at=checked_at)
-    return IncidentItem(incident, current, age, symptoms, next_page(incident), runbook_url(incident.alarm))
-
-
-def _list_unavailable(snapshot: MetricsSnapshot) -> list[Condition]:
-    """Returns the unavailable providers that have no incident yet."""
-    known = {incident.subject for incident in snapshot.incidents if incident.alarm in BREAKER_ALARMS}
-    return [found for found in check_breakers(snapshot.open_breakers) if found.subject not in known]
-
-
-def _list_dead_workers(snapshot: MetricsSnapshot) -> list[Process]:
-    """Returns the workers that stopped responding, without those that a later one has replaced."""
-    silent_since = snapshot.now - WORKER_SILENT_AFTER
-    dead = list(Process.objects.filter(kind="worker", beat_at__lt=silent_since).order_by("beat_at"))
-    for worker in snapshot.workers:
-        replaced = next((each for each in dead if each.beat_at < worker.started_at), None)
-        if replaced:
-            dead.remove(replaced)
-    return dead
-
-
-def _count_dead_letters(snapshot: MetricsSnapshot) -> dict[str, int]:
-    """Counts those that need a decision by subscription. The snapshot leaves out those without a queue."""
-    by_age = counting.count_undecided_by_age(snapshot.now)
-    return {name: sum(counts) for name, counts in sorted(by_age.items()) if sum(counts)}
-
-
-def _list_jobs(snapshot: MetricsSnapshot) -> list[JobItem]:
-    """Returns the jobs by name, with the problems that the monitor finds, even before it opens their incidents."""
-    problems: dict[str, list[Condition]] = {}
-    for facts in read_job_facts(load_schedule().values(), snapshot.now):
-        problems[facts.name] = [each for each in check_job(facts, snapshot.now, settings) if each.alarm in JOB_PROBLEMS]
-    return [_build_job(job, problems.get(job.job, []), snapshot) for job in snapshot.jobs]
-
-
-def _build_job(job: JobHeartbeat, problems: list[Condition], snapshot: MetricsSnapshot) -> JobItem:
-    words = [JOB_PROBLEMS[problem.alarm] for problem in problems]
-    if job.paused_at:
-        words.append("paused")
-    reasons = [problem.summary for problem in problems if problem.alarm != "job-overdue"]  # the description has that
-    return JobItem(job.job, ", ".join(words), " ".join([_describe_job(job, snapshot), *reasons]))
-
-
-def _describe_job(job: JobHeartbeat, snapshot: MetricsSnapshot) -> str:
-    age = time_since(job.ran_at or job.known_since, snapshot.counted_at)
-    running = "Running. " if job.running_since else ""
-    completed = f"Last completed {span(age)} ago." if job.ran_at else "Not completed yet."
-    limit = f" The limit is {span(job.limit)}." if age > job.limit else ""
-    return running + completed + limit

@@ -175,3 +175,7 @@ class Process(models.Model):
 
     def __str__(self) -> str:
         return f"{self.kind} {self.owner}"
+
+    @property
+    def host(self) -> str:
+        return self.owner.rpartition(":")[0]

@@ -12,10 +12,10 @@ from jobs.lib.database import execute, fetch_value, run
 from jobs.messages import dumps
 
 REGISTER_PROCESS = """
-INSERT INTO jobs_process (kind, owner, started_at, beat_at, number)
-VALUES (%s, %s, clock_timestamp(), clock_timestamp(), nextval('jobs_process_number'))
+INSERT INTO jobs_process (kind, owner, started_at, beat_at, facts, number)
+VALUES (%s, %s, clock_timestamp(), clock_timestamp(), %s, nextval('jobs_process_number'))
 ON CONFLICT (kind, owner) DO UPDATE SET
-    started_at = excluded.started_at, beat_at = excluded.beat_at, number = excluded.number
+    started_at = excluded.started_at, beat_at = excluded.beat_at, facts = excluded.facts, number = excluded.number
 RETURNING number
 """
 RECORD_HEARTBEAT = """
@@ -26,9 +26,9 @@ RETURNING extract(epoch FROM beat_at)::float8
 """
 
 
-def register_process(kind: str, owner: str) -> int:
+def register_process(kind: str, owner: str, facts: Mapping[str, Any] | None = None) -> int:
     """Registers a process and returns its unique number, which is reused only after millions of processes."""
-    return int(fetch_value(REGISTER_PROCESS, [kind, owner]))
+    return int(fetch_value(REGISTER_PROCESS, [kind, owner, dumps(facts or {})]))
 
 
 def record_heartbeat(kind: str, owner: str, facts: Mapping[str, Any] | None = None, number: int | None = None) -> float:

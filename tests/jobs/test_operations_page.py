@@ -104,7 +104,7 @@ def test_a_healthy_site_says_so_and_folds_what_is_idle(dora: Client, counting: C
     assert "http-equiv" not in page, "a reload would fold what a person has unfolded"
     assert f'<a href="{PAGE}"><strong>Operations</strong></a>' in dora.get("/admin/").content.decode()
     assert "op-row op-page" not in page
-    assert ">dead<" not in page
+    assert "responding" not in page
 
 
 @pytest.mark.slow
@@ -206,12 +206,12 @@ def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, cou
     Process.objects.create(kind="worker", owner="host:7", started_at=died_at - MINUTE, beat_at=died_at)
     Process.objects.filter(owner="worker:1").update(started_at=died_at - MINUTE)
     counting()
-    marked = '<li class="op-page"><strong>host:7</strong> <span class="op-chip">dead</span> It stopped responding at'
     page = unindent(dora.get(PAGE).text)
-    assert marked in page
+    assert '<li class="op-page"><strong>A worker on host has stopped responding.</strong>' in page
+    assert "<strong>host:7</strong>" in page
     assert f"{died_at:%H:%M:%S} UTC" in page
     Process.objects.filter(owner="worker:1").update(started_at=died_at + MINUTE)
-    assert "host:7" not in dora.get(PAGE).content.decode()
+    assert "responding" not in dora.get(PAGE).content.decode()
 
 
 @pytest.mark.slow

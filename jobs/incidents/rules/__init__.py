@@ -10,6 +10,7 @@ from jobs.downtime.periods import Downtimes
 from jobs.incidents.rules.causes import find_cause, group_conditions
 from jobs.incidents.rules.database import check_database, describe_outage
 from jobs.incidents.rules.dead_letters import WaitingDeadLetters, check_dead_letters
+from jobs.incidents.rules.dead_workers import find_unreplaced
 from jobs.incidents.rules.lifecycle import IncidentStep, next_step
 from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes, describe_downtime
 from jobs.incidents.rules.providers import RejectedMessages, check_breakers
@@ -37,6 +38,7 @@ __all__ = [
     "describe_downtime",
     "describe_outage",
     "find_cause",
+    "find_unreplaced",
     "group_conditions",
     "next_step",
 ]

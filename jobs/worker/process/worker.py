@@ -78,7 +78,7 @@ class Worker:
         signal.signal(signal.SIGTERM, self._on_signal)
         signal.signal(signal.SIGINT, self._on_signal)
         signal.signal(HURRY_SIGNAL, self._hurry)
-        number = registry.register_process(KIND, process_name())
+        number = registry.register_process(KIND, process_name(), self._role())
         close_connection()  # this thread needs it no more
         is_worker = self._host.mode is Mode.WORKER
         listens = settings.WORKER_LISTEN and is_worker
@@ -232,8 +232,12 @@ class Worker:
             self._progress = (applied, time.monotonic())
         batches = [work for consumer in self._threads() if (work := consumer.current_work())]
         quiet_seconds = round(time.monotonic() - self._progress[1], 1)
+        return {"batches": batches, "applied": applied, "quiet_seconds": quiet_seconds, **self._role()}
+
+    def _role(self) -> dict[str, Any]:
+        """Returns the facts that say whether this process needs a replacement if it dies, and which."""
         only = {"subscriptions": self._names} if self._names else {}
-        return {"batches": batches, "applied": applied, "quiet_seconds": quiet_seconds, **only}
+        return {"isolated": self._host.mode is Mode.ISOLATED, **only}
 
     def _applied(self) -> int:
         return sum(group.applied for group in self._groups)
