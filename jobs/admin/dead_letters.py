@@ -33,7 +33,7 @@ from jobs.models import Subscription
 from jobs.models.dead_letters import AuditEntry, DeadLetter, DeadLetterDecision, Redrive, RedriveOutcome
 
 MAX_ID_DIGITS = 18
-SESSION_KEY = "dead letters, typed"  # what was typed for the previous batch of a large decision
+SESSION_KEY = "jobs.dead_letter_form"  # what was typed for the previous batch of a large decision
 AGES = (
     ("", "any"),
     ("900", "up to 15 minutes"),
@@ -194,7 +194,7 @@ class DeadLetterAdmin(QueueAdmin):
             scan_limit=settings.DEAD_LETTER_SCAN_LIMIT,
             query=urlencode(selection.as_query()),
             can_select_all=not selection.is_everything,
-            **_offer_actions(request, page.dead_letters if page else []),
+            **_offer_actions(request, selection, page.dead_letters if page else []),
         )
 
     def change_view(
@@ -215,7 +215,7 @@ class DeadLetterAdmin(QueueAdmin):
             details=details,
             dead_letter=dead_letter,
             now=now,
-            **_offer_actions(request, [dead_letter]),
+            **_offer_actions(request, Selection(ids=(dead_letter.pk,)), [dead_letter]),
             decided_by=names[dead_letter.decided_by],
             assigned_to=names[dead_letter.assigned_to],
             audit=[
@@ -291,14 +291,19 @@ def _allowed_actions(request: HttpRequest) -> list[Action]:
     return [action for action in ACTIONS.values() if request.user.has_perm(f"jobs.{action.permission}_deadletter")]
 
 
-def _offer_actions(request: HttpRequest, dead_letters: Sequence[DeadLetter]) -> dict[str, Any]:
-    """Returns the allowed actions that would change one of these dead letters, the recommended one first."""
+def _offer_actions(request: HttpRequest, selection: Selection, shown: Sequence[DeadLetter]) -> dict[str, Any]:
+    """Returns the advice for a whole selection, and the allowed actions that would change something, that one first.
+
+    `shown`: the dead letters on the page. They can be ticked, so an action that helps only them is offered too.
+    """
     allowed = _allowed_actions(request)
-    if not allowed or not dead_letters:
+    if not allowed or not shown:
         return {"actions": []}
-    advice = advise(Selection(ids=tuple(dead_letter.pk for dead_letter in dead_letters)))
-    decisions = {dead_letter.decision for dead_letter in dead_letters}
-    offered = [each for each in allowed if each.name not in advice.useless and decisions & {*each.applies_to}]
+    advice = advise(selection)
+    on_page = Selection(ids=tuple(dead_letter.pk for dead_letter in shown))
+    useless = advice.useless if on_page == selection else advice.useless & advise(on_page).useless
+    decisions = {dead_letter.decision for dead_letter in shown}
+    offered = [each for each in allowed if each.name not in useless and decisions & {*each.applies_to}]
     return {"actions": sorted(offered, key=lambda each: each != advice.recommended), "advice": advice}
 
 

@@ -1,4 +1,4 @@
-"""Recommends what to do with dead letters, from the result of a dry run."""
+"""Recommends what to do with dead letters, from the result of a dry run. The admin and the command both ask here."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS, Action
 from jobs.hooks import load_dead_letter_hooks
 from jobs.models.dead_letters import DeadLetterDecision
+
+REDRIVE, READAPT = DeadLetterDecision.REDRIVE, DeadLetterDecision.READAPT
 
 
 @dataclass(frozen=True)
@@ -25,29 +27,28 @@ class Advice:
 
 
 def advise(selection: Selection) -> Advice:
-    """Checks the first undecided dead letters of a selection, at most FIRST_CHECKED.
+    """Recommends the action that can send the most of a selection's first undecided dead letters, up to FIRST_CHECKED.
 
     Recommends discarding only dead letters that no change of our code can repair, and only after the fix.
     """
     dead_letters = next(store.iterate_messages(selection, batch=dry_run.FIRST_CHECKED), [])
-    kinds = (DeadLetterDecision.REDRIVE, DeadLetterDecision.READAPT)
-    failures = {kind.value: dry_run.find_failures(dead_letters, kind=kind) for kind in kinds}
-    useless = {name for name, found in failures.items() if found or not dead_letters}
-    if not dead_letters or not load_dead_letter_hooks().superseded(dead_letters):
-        useless.add("superseded")
     if not dead_letters:
-        return Advice(None, frozenset(useless))
-    if helpful := [name for name in failures if name not in useless]:
-        return Advice(ACTIONS[helpful[0]], frozenset(useless))
-    last = failures[DeadLetterDecision.READAPT.value]
-    is_lost = all(check.is_final for check in last) and _is_fix_deployed(
-        [dead_letter.id for dead_letter in dead_letters]
-    )
+        return Advice(None, frozenset({REDRIVE.value, READAPT.value, "superseded"}))
+    checks = {kind: dry_run.check_messages(dead_letters, kind=kind) for kind in (REDRIVE, READAPT)}
+    sendable = {kind: sum(not check.error for check in found) for kind, found in checks.items()}
+    useless = {kind.value for kind, count in sendable.items() if not count}
+    if not load_dead_letter_hooks().superseded(dead_letters):
+        useless.add("superseded")
+    if any(sendable.values()):
+        best = READAPT if sendable[READAPT] > sendable[REDRIVE] else REDRIVE
+        return Advice(ACTIONS[best.value], frozenset(useless))
+    ids = [dead_letter.id for dead_letter in dead_letters]
+    is_lost = all(check.is_final for check in checks[READAPT]) and _is_fix_deployed(ids)
     if not is_lost:
-        problem = dry_run.describe_failures(dead_letters, failures[DeadLetterDecision.REDRIVE.value])
-        return Advice(None, frozenset(useless), problem)
+        return Advice(None, frozenset(useless), dry_run.describe_failures(dead_letters, checks[REDRIVE]))
+    problem = dry_run.describe_failures(dead_letters, checks[READAPT])
     loss = load_dead_letter_hooks().describe_loss(dead_letters)
-    return Advice(ACTIONS["discard"], frozenset(useless), dry_run.describe_failures(dead_letters, last), loss)
+    return Advice(ACTIONS["discard"], frozenset(useless), problem, loss)
 
 
 def _is_fix_deployed(ids: list[int]) -> bool:
@@ -60,4 +61,4 @@ def _is_fix_deployed(ids: list[int]) -> bool:
 
 def _can_repair_some(fingerprint: str) -> bool:
     dead_letters = next(store.iterate_messages(Selection(fingerprint=fingerprint), batch=dry_run.FIRST_CHECKED), [])
-    return bool(dead_letters) and not dry_run.find_failures(dead_letters, kind=DeadLetterDecision.READAPT)
+    return bool(dead_letters) and not dry_run.find_failures(dead_letters, kind=READAPT)

@@ -19,7 +19,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS
 from jobs.hooks import ReadaptError
 from jobs.incidents.emails import compose_email
-from jobs.models import AuditEntry, DeadLetter, Incident, Redrive
+from jobs.models import AuditEntry, DeadLetter, Incident, Redrive, Subscription
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.hooks import reparsing
@@ -410,6 +410,28 @@ def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_i
             assert MAIN.findall(page) == [], "only a fix helps"
             assert f"{these} would fail again: new_price_usd required" in page
             assert set(re.findall(r"/decide/(\w+)/", page)) == {"discard", "quarantine"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("unrelated", [1, 4])
+def test_the_admin_and_the_command_recommend_the_action_that_sends_the_most(
+    staff: Staff, settings: Any, unrelated: int
+) -> None:
+    """A redrive could send only the unrelated dead letter. It is the oldest one, or the only one on the page."""
+    settings.DEAD_LETTER_PAGE = 1
+    for number in range(1, 5):
+        if number == unrelated:
+            make_dead_letter(number, subscription_name="of-newer-code")
+        else:
+            broken_dead_letter(number)
+    Subscription.objects.create(name="of-newer-code", message_types=["wine.price_changed"], ordered=False, partitions=1)
+    client, output = staff("redrive", "readapt"), StringIO()
+    [(address, _)] = MAIN.findall(text(client, GROUPS))
+    page = text(client, address.replace("&amp;", "&"))
+    assert [label for _, label in MAIN.findall(page)] == ["Re-adapt and redrive"]
+    assert set(re.findall(r"/decide/(\w+)/", page)) == {"readapt", "redrive"}
+    call_command("dead_letters", "groups", stdout=output)
+    assert "dead_letters readapt --origin mch_082" in output.getvalue()
 
 
 def test_to_discard_is_recommended_only_for_what_a_redrive_has_left_over(staff: Staff) -> None:
