@@ -20,7 +20,7 @@ from jobs.hooks import Fact, FoundEvent, LoggedEvent, Section, load_event_histor
 from jobs.lib import tracing
 from jobs.lib.database import now as database_now
 from jobs.messages import is_task, task_name
-from jobs.models import AuditEntry, DeadLetter, PastDelivery, Subscription, TaskRecord
+from jobs.models import AuditEntry, DeadLetter, LoggedMessage, PastDelivery, Subscription, TaskRecord
 from jobs.queue import ledger
 from jobs.task_list.texts import format_arguments
 
@@ -58,6 +58,7 @@ class EventHistory:
     caused_by: str
     trace_id: str
     readapted: list[datetime]
+    published_again: list[datetime]
     task_arguments: str
     follow_ups: list[MessageHistory]
     counted: int
@@ -87,7 +88,8 @@ def load_event_history(event_id: str) -> EventHistory | None:
         origin=origin,
         caused_by=first.attributes.get("caused_by", "") if first else "",
         trace_id=tracing.trace_id(first.attributes) if first else "",
-        readapted=[message.published_at for message in messages[1:]],
+        readapted=[message.published_at for message in messages[1:] if _is_readapted(message)],
+        published_again=[message.published_at for message in messages[1:] if not _is_readapted(message)],
         task_arguments=_describe_arguments(first) if first else "",
         follow_ups=[
             _describe_message(message, records.build_timelines(message.event_id, message)) for message in shown
@@ -98,6 +100,11 @@ def load_event_history(event_id: str) -> EventHistory | None:
         not_kept=[*_limitations(), *hooks.limitations],
         now=records.now,
     )
+
+
+def _is_readapted(message: LoggedEvent) -> bool:
+    """Returns whether a redrive has built the message. Only such a message is meant for a single subscription."""
+    return "only_for" in message.attributes
 
 
 def _describe_message(message: LoggedEvent, timelines: list[SubscriptionTimeline]) -> MessageHistory:
@@ -236,7 +243,18 @@ def find_events(text: str) -> list[FoundEvent]:
             for m in messages
         )
     hooks = load_event_history_hooks()
-    return _unique(hooks.find(text)) or _unique(store.search_attributes(["request_id", *hooks.search_attributes], text))
+    if found := _with_history(list(hooks.find(text))):
+        return _unique(found)
+    return _unique(store.search_attributes(["request_id", *hooks.search_attributes], text))
+
+
+def _with_history(events: Sequence[FoundEvent]) -> list[FoundEvent]:
+    """Leaves out the events that the queue does not know, such as those of imported data or of deleted months."""
+    ids = [event.event_id for event in events]
+    logged = LoggedMessage.objects.filter(event_id__in=ids).values_list("event_id", flat=True)
+    dead_lettered = DeadLetter.objects.filter(event_id__in=ids).values_list("event_id", flat=True)
+    known = {*logged, *dead_lettered}
+    return [event for event in events if event.event_id in known]
 
 
 def _unique(events: Iterable[FoundEvent]) -> list[FoundEvent]:

@@ -66,6 +66,7 @@ def _format_history(history: EventHistory) -> Iterator[str]:
         yield "  The message is not in the log. It was deleted, or it could not be published."
     if message and message.task:
         yield f"  task {message.task}({history.task_arguments})"
+    yield from (f"  published again {_format_time(time)}" for time in history.published_again)
     yield from (f"  re-adapted {_format_time(time)}" for time in history.readapted)
     yield from (f"  {fact.name}: {fact.value}" for fact in history.origin)
     if history.caused_by:

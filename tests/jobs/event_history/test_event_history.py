@@ -343,3 +343,24 @@ def test_the_command_lists_several_matches(queue_db: None) -> None:
         ids = publish([NewMessage("thing.happened", key, {}) for key in "ab"])
     assert [line.split()[0] for line in run(THEIRS).splitlines()] == ids
     assert [one["event_id"] for one in json.loads(run(THEIRS, "--json"))["found"]] == ids
+
+
+def test_an_event_that_is_published_again_is_not_called_readapted(send: Publish) -> None:
+    (event_id,) = send("a")
+    with transaction.atomic():
+        publish([NewMessage("thing.happened", "a", {"seq": 1}, event_id=event_id)])
+    output = StringIO()
+    call_command("journey", event_id, stdout=output)
+    assert "  published again 2" in output.getvalue()
+    assert "re-adapted" not in output.getvalue()
+    with transaction.atomic():  # as a redrive marks it
+        publish([NewMessage("thing.happened", "a", {"seq": 1}, event_id=event_id, attributes={"only_for": "strict"})])
+    history = selectors.load_event_history(event_id)
+    assert history and (len(history.published_again), len(history.readapted)) == (1, 1)
+
+
+def test_a_search_lists_only_events_that_have_a_history(send: Publish, monkeypatch: pytest.MonkeyPatch) -> None:
+    logged = send("a", "b")
+    found = [hooks.FoundEvent(event_id, "a price") for event_id in (logged[0], "evt_imported", logged[1])]
+    monkeypatch.setattr(selectors, "load_event_history_hooks", lambda: hooks.EventHistoryHooks(find=lambda _: found))
+    assert [event.event_id for event in selectors.find_events("wine 1")] == logged
