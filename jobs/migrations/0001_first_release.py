@@ -6,6 +6,30 @@ from django.db import migrations, models
 
 from jobs.lib.squashed_migrations import SquashedMigration
 
+# To test a project's migrations, django-test-migrations drops the tables of all managed models and migrates again. This
+# drops what that leaves of this migration and of the later ones. It acts only if LOG_AND_QUEUE would otherwise fail.
+DROP_LEFTOVERS = """
+DO $$
+DECLARE
+    search_path text := current_setting('search_path');
+BEGIN
+    -- Other schemas of the path may have a queue of their own.
+    PERFORM set_config('search_path', quote_ident(current_schema()), true);
+    IF to_regclass('jobs_message_id') IS NOT NULL AND to_regclass('jobs_subscription') IS NULL THEN
+        DROP TABLE IF EXISTS
+            jobs_audit, jobs_delivery, jobs_message, jobs_pace, jobs_partition, jobs_rate, processed_messages;
+        DROP SEQUENCE IF EXISTS jobs_lease_token, jobs_lock_token, jobs_process_number;
+        FOR number IN 0..255 LOOP
+            EXECUTE format('DROP SEQUENCE IF EXISTS jobs_attempt_%s', number);
+        END LOOP;
+        DROP FUNCTION IF EXISTS
+            jobs_analyze, jobs_audit_is_append_only, jobs_create_month, jobs_drop_months, jobs_make_months,
+            jobs_move_month, jobs_tally_deleted, jobs_tally_inserted, jobs_tally_letters, jobs_tally_updated;
+    END IF;
+    PERFORM set_config('search_path', search_path, true);
+END $$;
+"""
+
 # What Django's schema editor cannot express: a partitioned log, and a delivery table tuned for churn.
 LOG_AND_QUEUE = """
 CREATE SEQUENCE jobs_message_id;
@@ -144,6 +168,7 @@ UNDO_OWNER_FUNCTIONS = """
 DROP FUNCTION jobs_analyze(regclass[]);
 DROP FUNCTION jobs_drop_months(timestamptz);
 DROP FUNCTION jobs_make_months(integer);
+DROP FUNCTION IF EXISTS jobs_create_month(timestamptz);  -- undoing 0021 leaves it for jobs_make_months
 """
 
 # One upsert per kind, hour and origin that a statement touches, in one order for everybody, so that two large
@@ -253,6 +278,7 @@ class Migration(SquashedMigration):
     ]
     dependencies = []
     operations = [
+        migrations.RunSQL(DROP_LEFTOVERS, migrations.RunSQL.noop),
         migrations.CreateModel(
             name="Delivery",
             fields=[

@@ -8,7 +8,7 @@ from jobs.lib.squashed_migrations import SquashedMigration
 # is given up, since everyone who comes later would wait behind it. So a `pg_dump` delays a month, but no publisher.
 MONTHS = """
 -- The table of a month, not yet part of the log. Rights are held on the log, not on its months.
-CREATE FUNCTION jobs_create_month(month timestamptz) RETURNS text
+CREATE OR REPLACE FUNCTION jobs_create_month(month timestamptz) RETURNS text
 LANGUAGE plpgsql SET search_path = public, pg_temp AS $$
 DECLARE
     name text := 'jobs_message_' || to_char(month AT TIME ZONE 'UTC', 'YYYY_MM');

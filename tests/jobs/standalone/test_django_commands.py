@@ -98,6 +98,15 @@ def test_the_first_migrate_can_enqueue_a_task(project):
         assert session.execute("SELECT FROM jobs_message_default").rowcount == 0, "it is in its month of the log"
 
 
+@pytest.mark.expensive
+@pytest.mark.parametrize("target", ["0001_first_release", "zero"])
+def test_the_queues_migrations_can_be_undone_and_applied_again(project, target):
+    project.manage("migrate")
+    project.manage("migrate", "jobs", target)
+    project.manage("migrate")
+    assert "Hello, migration" in project.manage("run_worker", "--until-empty")
+
+
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("way", WITHOUT_MIGRATIONS)
 def test_tests_without_migrations_run_tasks(project, way):
