@@ -130,12 +130,13 @@ _PREFER_INDEXES = (
 # Before Postgres 18, a plan that still needs a disabled step counts as so expensive that the server compiles it to
 # machine code, at each execution. JIT stays off for the rest of the transaction.
 INDEX_SETTINGS = f"{_PREFER_INDEXES}, set_config('jit', 'off', true)"
-DEFAULT_SETTINGS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
+# NULL gives a setting the value that the project has chosen for its server, database or role.
+DEFAULT_SETTINGS = _PREFER_INDEXES.replace("'off'", "NULL").replace("'force_generic_plan'", "NULL")
 USE_INDEXES, USE_DEFAULTS = f"SELECT {INDEX_SETTINGS}", f"SELECT {DEFAULT_SETTINGS}"
 # While a table or a partial index is nearly empty, any index and a sort seem as cheap as the index that has the order.
 # That plan would later read a whole backlog.
 AVOID_SORTS = "set_config('enable_sort', 'off', true), set_config('enable_incremental_sort', 'off', true)"
-ALLOW_SORTS = AVOID_SORTS.replace("'off'", "'on'")
+ALLOW_SORTS = AVOID_SORTS.replace("'off'", "NULL")
 
 
 @contextmanager
