@@ -37,7 +37,7 @@ def _check_django() -> Iterator[CheckMessage]:
 
 
 def _check_connection() -> Iterator[CheckMessage]:
-    """For lib/database/."""
+    """Checks what lib/database/, the worker and testing.py use of a connection."""
     if not is_postgres():
         return
     state = ("Database", "atomic_blocks", "in_atomic_block", "queries_logged", "run_on_commit", "settings_dict")
