@@ -31,6 +31,8 @@ def entries(counting: Callable[[], object]) -> Entries:
     """Starts one process of each kind. Returns a function that reads the text of each entry."""
     for kind in ("scheduler", "watchman", "worker"):
         registry.record_heartbeat(kind, "here:1")
+    now = database.now()
+    ScheduledJob.objects.update(first_seen_at=now, noted_until=now)  # in an older test database, they would be late
 
     def read() -> list[str]:
         counting()

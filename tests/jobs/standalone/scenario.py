@@ -88,7 +88,9 @@ def use_the_admin():
     assert {client.get(link).status_code for link in links} == {200}
     for link in set(re.findall(r'href="(/admin/jobs/[^"]+)"', client.get("/admin/").text)):
         assert client.get(link, follow=True).status_code == 200, link
-    assert "3 in receipts" in client.get("/admin/jobs/subscription/operations/").text
+    operations = client.get("/admin/jobs/subscription/operations/").text
+    assert "Dead letters from receipts still need a decision" in operations
+    assert "3 dead letters need a decision now." in operations
 
     first = DeadLetter.objects.earliest("pk")
     page = client.get("/admin/jobs/deadletter/letters/").text
