@@ -16,8 +16,8 @@ MONTHS_AHEAD = 3
 
 
 def is_current() -> bool:
-    """Returns whether the migrations of subscriptions and of the log's months have run."""
-    return bool(fetch_value("SELECT to_regprocedure('jobs_make_months(integer)') IS NOT NULL"))
+    """Returns whether the migrations up to 0032 have run, which syncing subscriptions and scheduled jobs needs."""
+    return bool(fetch_value("SELECT to_regclass('jobs_task_unique_key') IS NOT NULL"))
 
 
 def make_message_partitions() -> None:

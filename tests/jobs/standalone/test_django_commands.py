@@ -101,10 +101,13 @@ def test_the_first_migrate_can_enqueue_a_task(project):
 @pytest.mark.expensive
 @pytest.mark.parametrize("target", ["0001_first_release", "zero"])
 def test_the_queues_migrations_can_be_undone_and_applied_again(project, target):
-    project.manage("migrate")
-    project.manage("migrate", "jobs", target)
-    project.manage("migrate")
-    assert "Hello, migration" in project.manage("run_worker", "--until-empty")
+    project.write("shop/undone.py", 'from shop.settings import *\nDATABASES["default"]["NAME"] = "commands_undone"\n')
+    manage = partial(project.manage, DJANGO_SETTINGS_MODULE="shop.undone")
+    with empty_database("commands_undone"):
+        manage("migrate", "jobs")
+        manage("migrate", "jobs", target)
+        manage("migrate")
+        assert "Hello, migration" in manage("run_worker", "--until-empty")
 
 
 @pytest.mark.cases(1)
