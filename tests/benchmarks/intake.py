@@ -1,8 +1,10 @@
 """Measures the price feed with real processes: single requests, a burst, its limit, and the time to an email.
 
-    python -m tests.benchmarks.intake                 all five; about twenty minutes
+    python -m tests.benchmarks.intake                 all five; about half an hour
     python -m tests.benchmarks.intake --only single   one of single, burst, limit, email, promise
     python -m tests.benchmarks.intake --scale 0.1     a tenth of the burst's four minutes, at the same rate
+
+With BENCH_CHECKOUT=PATH, it measures the site of another checkout.
 
 single: 4 senders with one price per request, as fast as possible. Compares the feed with a bare Django view that does
 one INSERT and commits, in this project and in a Django without middleware.
@@ -13,7 +15,7 @@ prices per request.
 limit: raises the rate of single prices in short steps, until half of the requests take more than 100 ms.
 
 email: the burst with 100,000 alerts, of which a hundredth can be met. Measures the time from each 202 until the mail
-server has the email.
+server has the email: for single prices, for lists of ten in a request, and for such lists at tenfold the rate.
 
 promise: the burst with two brownouts of the email provider. Checks that each email is sent within five minutes of the
 202.
@@ -24,12 +26,13 @@ from __future__ import annotations
 import argparse
 import signal
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from statistics import median
 
 from tests.benchmarks import server, site, traffic
 from tests.benchmarks.process import server_cpu_seconds
-from tests.benchmarks.sending import Task, send_all
+from tests.benchmarks.sending import SendResult, Task, send_all
 from tests.benchmarks.traffic import PER_SECOND, PRICES, SENDERS, RunningSite, summarize
 
 PARTS = ("single", "burst", "limit", "email", "promise")
@@ -38,6 +41,13 @@ TOGETHER = 10  # prices per request, if a merchant sends simultaneous changes to
 LIMIT_RATES = (100, 150, 200, 250, 300, 400, 500, 700, 1_000)
 WAITING_MS = 100.0  # about ten times what a request takes by itself
 EMAIL_ALERTS = 100_000
+# Prices a second, and in a request.
+EMAIL_CASES = {"single": (PER_SECOND, 1), "lists": (PER_SECOND, TOGETHER), "tenfold": (10 * PER_SECOND, TOGETHER)}
+LAGS = """
+SELECT consumer_name, percentile_cont(0.99) WITHIN GROUP (ORDER BY extract(epoch FROM processed_at - published_at))
+FROM processed_messages JOIN jobs_message USING (event_id)
+WHERE published_at >= '{since}' AND type = 'wine.price_changed' GROUP BY 1 ORDER BY 1
+"""
 STATISTICS = Path("/proc/stat")
 
 
@@ -114,10 +124,11 @@ def _single(web: site.WebServer, path: str, keys: list[str], seconds: float, *, 
 # --- The burst and its limit -----------------------------------------------------------------------------------
 
 
-def burst(running: RunningSite, rate: float, seconds: float, *, together: int = 1) -> dict[str, float]:
-    """Sends prices while a worker processes them and sends emails. Returns the summary of the requests."""
+def burst(running: RunningSite, rate: float, seconds: float, *, together: int = 1) -> list[SendResult]:
+    """Sends prices while a worker processes them and sends emails. Prints the requests' times and the CPU time."""
     stolen, cpu_before = StolenTime(), running.cpu_seconds()
-    summary = summarize(running.send(rate, seconds, together=together))
+    sent = running.send(rate, seconds, together=together)
+    summary = summarize(sent)
     stolen_share = stolen.share()
     drained_after = traffic.drain()
     prices = summary["count"] * together
@@ -130,13 +141,13 @@ def burst(running: RunningSite, rate: float, seconds: float, *, together: int = 
         f"the host kept {stolen_share:.0%} of the machine",
         flush=True,
     )
-    return summary
+    return sent
 
 
 def limit(running: RunningSite, seconds: float) -> int | None:
     """Returns the first rate of single prices at which requests wait, if there is one."""
     for rate in LIMIT_RATES:
-        if burst(running, rate, seconds)["p50"] > WAITING_MS:
+        if summarize(burst(running, rate, seconds))["p50"] > WAITING_MS:
             print(f"limit: requests wait at {rate:,} single prices a second\n")
             return rate
     print(f"limit: requests do not wait at {LIMIT_RATES[-1]:,} single prices a second\n")
@@ -146,15 +157,27 @@ def limit(running: RunningSite, seconds: float) -> int | None:
 # --- From a price to its email ---------------------------------------------------------------------------------
 
 
-def email(scale: float) -> list[float]:
-    """Returns the seconds from each 202 to its email, with one worker and a healthy provider."""
-    seconds, can_be_met = BURST_SECONDS * scale, EMAIL_ALERTS // 100
-    with traffic.running_site(site.fill(traffic.WINES, can_be_met, EMAIL_ALERTS - can_be_met)) as running:
-        sent = running.send(PER_SECOND, seconds)
-        traffic.drain()
-        delays = running.alert_delays(sent)
-    prices = f"{summarize(sent)['count']:,.0f} prices in {seconds:.0f} s"
-    print(f"email: {prices} with {EMAIL_ALERTS:,} alerts; {traffic.describe_delays(delays)}\n", flush=True)
+def email(scale: float, cases: Sequence[str] = tuple(EMAIL_CASES)) -> dict[str, list[float]]:
+    """Returns for each case the seconds from each 202 to its email, with one worker and a healthy provider."""
+    can_be_met, template = EMAIL_ALERTS // 100, f"{site.DATABASE}-filled"
+    keys = site.fill(traffic.WINES, can_be_met, EMAIL_ALERTS - can_be_met)
+    server.create(template, template=site.DATABASE)
+    delays = {}
+    for name in cases:
+        server.create(site.DATABASE, template=template)  # an alert that has sent its email would send no other
+        print(f"email, {name}, with {EMAIL_ALERTS:,} alerts:")
+        delays[name] = _time_emails(keys, *EMAIL_CASES[name], seconds=BURST_SECONDS * scale)
+    server.drop(template)
+    return delays
+
+
+def _time_emails(keys: list[str], rate: float, together: int, *, seconds: float) -> list[float]:
+    with traffic.running_site(keys) as running:
+        [(since,)] = server.execute("SELECT now()", site.DATABASE)
+        delays = running.alert_delays(burst(running, rate, seconds, together=together))
+    lags = server.execute(LAGS.format(since=since), site.DATABASE)
+    print(f"  {traffic.describe_delays(delays)}")
+    print("  p99 from publication to handler:", ", ".join(f"{name} {lag:.2f} s" for name, lag in lags), flush=True)
     return delays
 
 
@@ -186,6 +209,7 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=5, help="of single")
     parser.add_argument("--seconds", type=float, default=8.0, help="of each run of single, and each step of limit")
     parser.add_argument("--scale", type=float, default=1.0, help="of the burst's four minutes")
+    parser.add_argument("--case", action="append", choices=EMAIL_CASES, help="of email; can be repeated")
     options = parser.parse_args()
     parts = options.only or PARTS
     with server.running():
@@ -199,7 +223,7 @@ def main() -> None:
                 if "limit" in parts:
                     limit(running, options.seconds)
         if "email" in parts:
-            email(options.scale)
+            email(options.scale, options.case or list(EMAIL_CASES))
         if "promise" in parts:
             promise(options.scale)
         server.drop(site.DATABASE)

@@ -25,13 +25,14 @@ from winecellar.embedded_postgres import ROOT
 DATABASE = "bench-intake"
 READY_SECONDS = 60.0
 FILL = "tests.benchmarks.site_fill"
+CHECKOUT = Path(os.environ.get("BENCH_CHECKOUT", ROOT)).resolve()  # whose site is measured
 
 
 class Process:
     """A process with its output in a file; ended by its id."""
 
     def __init__(
-        self, command: Sequence[str], *, keeps: Sequence[int] = (), checkout: Path = ROOT, **environment: str
+        self, command: Sequence[str], *, keeps: Sequence[int] = (), checkout: Path = CHECKOUT, **environment: str
     ) -> None:
         self.log = tempfile.TemporaryFile("w+")  # noqa: SIM115 (closed by stop)
         self.process = subprocess.Popen(
@@ -102,7 +103,7 @@ def fill(wines: int, alerts: int, unmet_alerts: int = 0) -> list[str]:
 def call(module: str, *arguments: str) -> Any:
     """Runs a module with the site's settings. Returns the JSON of its last line."""
     command = [sys.executable, "-m", module, *arguments]
-    done = subprocess.run(command, cwd=ROOT, env=_environment(), capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=CHECKOUT, env=_environment(), capture_output=True, text=True, check=False)
     if done.returncode:
         raise RuntimeError(done.stderr[-2000:])
     return json.loads(done.stdout.splitlines()[-1])

@@ -1,4 +1,4 @@
-"""Makes tasks wait in a project that has only the queue, for the benchmark `waiting`. The first argument is a command."""
+"""Makes tasks wait in a project that has only the queue, for the benchmark `waiting`. Runs the function named."""
 
 # ruff: noqa: E402 (Django is set up before its models are imported)
 
