@@ -124,8 +124,8 @@ def read_queue_metrics(now: datetime, *, as_counted: bool = False) -> QueueSnaps
     """
     count = queue_sampler.read_partitions()
     age = max(now - count.counted_at, timedelta(0))
+    counted_at = count.counted_at if count.is_stale else max(now - count.age, count.counted_at)
     now = count.counted_at if as_counted else now
-    counted_at = count.counted_at if count.is_sampled else now
     return QueueSnapshot(
         now=now,
         counted_at=count.counted_at,

@@ -202,6 +202,7 @@ class QueueCount:
     partitions: list[PartitionCount]
     is_sampled: bool
     is_stale: bool = False
+    age: timedelta = timedelta(0)  # when it was read
 
 
 def read_partitions() -> QueueCount:
@@ -216,7 +217,7 @@ def read_partitions() -> QueueCount:
             if not rows or not database.ran_out_of_time(error):
                 raise
     partitions = list(PartitionCount.objects.order_by("subscription_id", "part"))
-    return QueueCount(rows[0].counted_at, partitions, is_sampled=True, is_stale=is_stale)
+    return QueueCount(rows[0].counted_at, partitions, is_sampled=True, is_stale=is_stale, age=rows[0].age)
 
 
 def count_partitions() -> tuple[datetime, list[PartitionCount]]:

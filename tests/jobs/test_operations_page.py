@@ -24,7 +24,18 @@ from jobs.incidents.alarms import Condition, Severity, condition
 from jobs.incidents.snapshot import MetricsSnapshot
 from jobs.lib import database
 from jobs.metrics import postgres
-from jobs.models import AuditEntry, Breaker, Incident, JobRun, Process, ScheduledJob, Subscription
+from jobs.models import (
+    AuditEntry,
+    Breaker,
+    Delivery,
+    Incident,
+    JobRun,
+    PartitionCount,
+    Process,
+    Sampler,
+    ScheduledJob,
+    Subscription,
+)
 from jobs.processes import registry
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.store.declared import insert_missing_jobs
@@ -425,6 +436,32 @@ def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting:
     (waiting,) = [p for p in parsed["subscriptions"]["strict"]["partitions"] if p["depth"]]
     assert waiting["waiting_seconds"] >= 300
     assert waiting["growing"]
+
+
+@pytest.mark.slow
+def test_status_shows_waits_as_they_were_counted(send: Any, counting: Count) -> None:
+    alive()
+    send("a")
+    counting()
+    PartitionCount.objects.update(due=F("due") - timedelta(seconds=21))
+    counted_at = PartitionCount.objects.filter(depth=1).latest("due").due + timedelta(seconds=1)
+    Sampler.objects.update(counted_at=counted_at, took=timedelta(minutes=1))  # so that it is not counted again
+    partitions = json.loads(status("--json")[0])["subscriptions"]["strict"]["partitions"]
+    assert max(partition["waiting_seconds"] for partition in partitions) == pytest.approx(1, abs=0.01)
+
+
+@pytest.mark.slow
+def test_status_has_one_entry_for_a_subscription_that_is_late_because_a_message_fails(
+    send: Any, counting: Count
+) -> None:
+    alive()
+    send("a", type_="do_loosely")
+    now = database.now()
+    Delivery.objects.update(published_at=now - 5 * MINUTE, first_received_at=now - 5 * MINUTE, visible_at=now + MINUTE)
+    counting()
+    lines = status()[0].splitlines()
+    assert [line.split(",")[0] for line in lines if line.startswith(("PAGE", "WARN"))] == ["PAGE  queue-late"]
+    assert any(line.startswith("        message-cycling, loose") for line in lines)
 
 
 @pytest.mark.slow

@@ -159,6 +159,15 @@ def test_a_dry_run_of_another_projection_is_refused(projection):
         call_command("rebuild", projection, "--dry-run")
 
 
+def test_a_table_of_the_project_with_the_name_of_the_temporary_one_stays() -> None:
+    with transaction.atomic(), connection.cursor() as cursor:
+        cursor.execute("CREATE TABLE applied AS SELECT 7")
+        run()
+        cursor.execute("TABLE applied")
+        assert cursor.fetchall() == [(7,)]
+        transaction.set_rollback(True)
+
+
 COPY_MESSAGE = """
 INSERT INTO jobs_message (event_id, type, key, body)
 SELECT 'copy-' || n, type, key, body || jsonb_build_object('event_id', 'copy-' || n)

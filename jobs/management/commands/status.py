@@ -10,8 +10,9 @@ from typing import Any
 from jobs import labels
 from jobs.conf import settings
 from jobs.incidents import monitor
-from jobs.incidents.alarms import Condition
+from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.rules import group_conditions
+from jobs.incidents.rules.topics import Topic, find_topic
 from jobs.incidents.runbooks import all_alarms
 from jobs.incidents.snapshot import MetricsSnapshot, read_metrics
 from jobs.labels import HealthLevel
@@ -85,7 +86,7 @@ def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> I
         yield f"Oldest database snapshot: {span(server.horizon.held)}, held by {server.horizon}"
     for breaker in metrics.open_breakers:
         yield f"{breaker.name} is unavailable: {breaker.reason}"
-    for condition, symptoms in group_conditions(conditions, all_alarms()):
+    for condition, symptoms in _group_by_topic(conditions):
         yield f"{condition.severity.upper()}  {condition.alarm}, {condition.subject}: {condition.summary}"
         # Two stages of one problem have the same text. The later one comes last.
         texts = {(symptom.subject, symptom.summary): symptom.alarm for symptom in symptoms}
@@ -93,6 +94,16 @@ def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> I
         yield from (f"        {alarm}, {subject}: {summary}" for (subject, summary), alarm in texts.items())
     if not conditions:
         yield "No problems found."
+
+
+def _group_by_topic(conditions: Sequence[Condition]) -> list[tuple[Condition, list[Condition]]]:
+    """Returns the most urgent problem about each thing, with its symptoms and the other problems about that thing."""
+    causes = group_conditions(conditions, all_alarms())
+    entries: dict[Topic, tuple[Condition, list[Condition]]] = {}
+    for cause, symptoms in sorted(causes, key=lambda each: each[0].severity != Severity.PAGE):
+        first, others = entries.setdefault(find_topic(cause.alarm, cause.subject), (cause, []))
+        others += symptoms if first is cause else [cause, *symptoms]
+    return list(entries.values())
 
 
 def _cells(s: SubscriptionMetrics, *, is_served: bool) -> tuple[str, ...]:
