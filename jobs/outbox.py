@@ -39,12 +39,13 @@ def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) 
 # The parts of a WITH that write messages, and one delivery of each for every subscription of its type. `writer` gives
 # the transaction its id before any message id is drawn. Otherwise a worker could take a higher id first, in the belief
 # that it has seen all lower ones (jobs/worker/partitions.py). {first} is empty, or ` FROM part` with the part of
-# the same statement that has to lock the keys' rows before that.
+# the same statement that has to lock the keys' rows before that. All messages get one time, by which a handler can tell
+# whether some of them are still pending (jobs/queue/progress.py).
 PUBLISHING = f"""
-writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid{{first}}),
+writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid, clock_timestamp() AS now{{first}}),
 message AS (
-    INSERT INTO jobs_message (event_id, type, key, body, attributes)
-    SELECT row.event_id, row.type, row.key, row.body, row.attributes
+    INSERT INTO jobs_message (event_id, type, key, body, attributes, published_at)
+    SELECT row.event_id, row.type, row.key, row.body, row.attributes, writer.now
     FROM writer, ROWS FROM (
         jsonb_to_recordset(%(messages)s::jsonb) AS (event_id text, type text, key text, body jsonb, attributes jsonb)
     ) WITH ORDINALITY AS row (event_id, type, key, body, attributes, position)

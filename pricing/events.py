@@ -43,6 +43,7 @@ CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a
 LAPSE_ATTRIBUTE = "lapsed"
 AFTER_LAPSE_ATTRIBUTE = "after_lapse"  # on the event of a lapsed offer that turns out to be sold out
 RETURN_ATTRIBUTE = "returned"  # on the events of an offer that had sold out, and returns at another price
+FILE_ATTRIBUTE = "catalogue_file"  # the ID of the price list that has brought the event
 SEVERAL_ATTRIBUTE = "one_of_several"  # on the events of offers that a merchant has changed together
 SENT_WINE_ATTRIBUTE = "sent_wine_id"  # on a price that a merchant sent under the ID of a merged wine
 
@@ -288,7 +289,7 @@ def lapse_time(attributes: Mapping[str, str]) -> datetime | None:
 
 def is_part_of_list(attributes: Mapping[str, str]) -> bool:
     """Returns whether an event came with others, in a file or a request."""
-    return SEVERAL_ATTRIBUTE in attributes or "catalogue_file" in attributes
+    return SEVERAL_ATTRIBUTE in attributes or FILE_ATTRIBUTE in attributes
 
 
 def parse_number(value: Any) -> Decimal | None:

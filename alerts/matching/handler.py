@@ -8,6 +8,7 @@ acknowledgement.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 
 from django.utils import timezone
 
@@ -17,7 +18,7 @@ from alerts.decide.candidates import find_alerts
 from alerts.decide.engine import decide_on_alerts
 from alerts.decide.looks import Look, read_look
 from alerts.report.commands import EventAttributes
-from alerts.report.gathering import report_checked, report_new
+from alerts.report.gathering import report_checked, report_due, report_new
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
 from pricing.events import is_part_of_list
@@ -26,11 +27,16 @@ from pricing.events import is_part_of_list
 @gc_disabled()
 def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
-    now = timezone.now()
+    requested_ids = _decide_and_report(messages, timezone.now())
+    report_due(now=timezone.now(), requested_ids=requested_ids)
+
+
+def _decide_and_report(messages: Sequence[Message], now: datetime) -> set[str]:
+    """Returns the merchants for whose reports it has asked."""
     looks = [read_look(message) for message in messages]
     cover = alerts_covering({look.wine_id for look in looks})
     if not cover.wine_ids:
-        return
+        return set()
 
     looks = [look for look in looks if look.wine_id in cover.wine_ids]
     checked_ids = {look.alert_id for look in looks if look.alert_id is not None}
@@ -40,8 +46,9 @@ def match(messages: Sequence[Message]) -> None:
 
     attributes = {message.event_id: message.attributes for message in messages}
     single_ids = {look.event_id for look in looks if _is_single(look, cover, attributes)}
-    report_new(notifications, attributes, single_ids=single_ids, now=now)
+    requested_ids = report_new(notifications, attributes, single_ids=single_ids, now=now)
     report_checked(checked_ids & cover.by_alert.keys())
+    return requested_ids
 
 
 def _is_single(look: Look, cover: Cover, attributes: EventAttributes) -> bool:

@@ -9,17 +9,16 @@ from django.utils import timezone
 from alerts.events import REPORT_FOUND_WINES
 from alerts.matching.looks import recheck_held_back_wines
 from alerts.report.gathering import report_lists
-from alerts.report.waiting import ReportRequest, find_ready
+from alerts.report.waiting import read_merchant_id
 from jobs.messages import Message
 
 
 def report(messages: Sequence[Message]) -> None:
     """Raises PermanentError for an invalid command."""
-    requests = [ReportRequest.parse(message) for message in messages]
+    merchant_ids = {read_merchant_id(message) for message in messages}
     if any(message.type == REPORT_FOUND_WINES for message in messages):
         _decide_on_found_wines()
-    if merchant_ids := find_ready(requests):
-        report_lists(merchant_ids, now=timezone.now())
+    report_lists(merchant_ids, now=timezone.now())
 
 
 def _decide_on_found_wines() -> None:

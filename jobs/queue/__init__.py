@@ -13,7 +13,7 @@ delays          keeps deliveries that wait for their time out of the way, and en
 parking         delays the tasks that wait for their key, and wakes them
 priorities      finds the tasks that go first
 ready           finds the partitions that have work; notifications tells workers of them at once
-progress        tells a handler whether another subscription has caught up
+progress        tells a handler what another subscription still has to handle
 starting_marks  finds where a new worker starts to scan them
 rates           keeps the rates at which workers may handle them
 declared        creates the subscriptions that the code declares (jobs/maintenance.py changes them for operators)
