@@ -1,5 +1,7 @@
 """Declares the site's subscriptions with their message types, handler, ordering and concurrency."""
 
+from datetime import timedelta
+
 from django.conf import settings
 
 from alerts.decide.looks import read_look
@@ -22,7 +24,7 @@ from alerts.matching import handler as matching_handler
 from alerts.matching import reports
 from alerts.matching import searches as searches_handler
 from alerts.pasted import upkeep as pages_upkeep
-from alerts.report.waiting import ReportRequest
+from alerts.report.waiting import read_merchant_id
 from jobs.email.transport import BREAKER, deliver
 from jobs.subscriptions import External, OnFailure, Perform, Prepare, Record, Route
 from pricing.catalogues import handler as catalogues_handler
@@ -70,6 +72,8 @@ from winecellar.purchases.payments import handler as payments_handler
 # Stay just below the provider's rate limit: latency varies, and an email that arrives early is rejected and loses its
 # slot.
 MAIL_RATE_MARGIN = 0.97
+# Nobody waits for statistics. With a longer promise, they get fewer turns than alerts while a worker is busy.
+STATISTICS_PROMISE = timedelta(minutes=30)
 OFFER_CHANGES = on_any_terms(PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED)
 
 
@@ -129,7 +133,7 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=500,
-        check=ReportRequest.parse,
+        check=read_merchant_id,
         drains_last=True,
     ),
     # Indexes wines and their prices for search. Ordered, so that a wine's last message sees its latest price.
@@ -149,6 +153,7 @@ ROUTES = [
         ordered=True,
         partitions=2,
         batch=500,
+        promise=STATISTICS_PROMISE,
         check=accepting_corrections(daily_store.parse_observation),
     ),
     # Sends alert emails. Unordered, because they are independent of each other.

@@ -43,7 +43,8 @@ class PartitionTracker:
     would otherwise look at deliveries that another worker has locked.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, promises: Mapping[int, float] | None = None) -> None:
+        self._promises = promises or {}  # in seconds, by subscription
         self.server = 0  # changes when we may be connected to another server
         self.identity: str | None = None  # of the server where the marks were found; read it before a mark
         self._states: dict[Partition, _State] = {}
@@ -63,7 +64,8 @@ class PartitionTracker:
         """Returns a partition that may have work and that no other consumer here has. Free it with `release`.
 
         Subscriptions that no consumer here serves come first, or with `only_unserved` alone. `least_recent` chooses
-        the partition whose turn was longest ago, so that none waits for more than one round.
+        the partition whose turn was longest ago, as a share of its promise. So those with equal promises take strict
+        turns, and one with six times the promise gets a sixth as many.
         """
         with self._lock:
             free = self._free()
@@ -78,8 +80,9 @@ class PartitionTracker:
                 quiet = [each for each in free if self._state(each).crowded_until <= now]
                 candidates = quiet or list(free)
                 if least_recent:
-                    oldest = min(self._state(each).acquired_at for each in candidates)
-                    candidates = [each for each in candidates if self._state(each).acquired_at == oldest]
+                    waited = {each: self._share_waited(each, now) for each in candidates}
+                    longest = max(waited.values())
+                    candidates = [each for each in candidates if waited[each] == longest]
                 partition = random.choice(candidates)  # noqa: S311  (for fairness, not for secrecy)
             self._state(partition).acquired_at = time.monotonic()
             self._ready.discard(partition)
@@ -226,6 +229,9 @@ class PartitionTracker:
         with self._lock:
             for state in self._states.values():
                 state.blocked_keys = set()
+
+    def _share_waited(self, partition: Partition, now: float) -> float:
+        return (now - self._state(partition).acquired_at) / self._promises.get(partition.subscription, 1.0)
 
     def _free(self) -> set[Partition]:
         free = self._ready - self._busy

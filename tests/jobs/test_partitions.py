@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 from itertools import pairwise
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -152,3 +153,18 @@ def test_of_many_partitions_each_comes_once_in_a_round_and_workers_do_not_go_in_
 def test_a_database_slower_than_the_poll_interval_is_still_asked_with_pauses(settings: Any) -> None:
     settings.WORKER_POLL_INTERVAL = timedelta(microseconds=1)
     assert Poller(PartitionTracker(), {}).poll() > 0
+
+
+def test_a_subscription_with_a_longer_promise_gets_fewer_turns_and_does_not_starve(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    urgent, patient, taken = Partition(1, 0), Partition(2, 0), []
+    monkeypatch.setattr("jobs.worker.partitions.time", SimpleNamespace(monotonic=lambda: 1_000.0 + len(taken)))
+    tracker = PartitionTracker({urgent.subscription: 300, patient.subscription: 1_700})
+    tracker.mark_ready([urgent, patient])
+    for _ in range(60):
+        taken.append(tracker.acquire(least_recent=True))
+        tracker.release(taken[-1], has_more=True)
+    assert taken[0] == urgent
+    seen = [turn for turn, partition in enumerate(taken) if partition == patient]
+    assert {after - before for before, after in pairwise(seen)} == {6}

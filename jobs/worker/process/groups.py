@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterable
 
+from jobs.conf import settings
 from jobs.queue import Partition
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import External, Route, load_routes
@@ -22,7 +23,8 @@ class ConsumerGroup:
     """The consumers of all subscriptions with effects in Postgres, or of one with external side effects."""
 
     def __init__(self, subscriptions: dict[int, Route], count: int, host: Host) -> None:
-        self.partitions = PartitionTracker()
+        promises = {pk: route.promise or settings.ALERT_PROMISE for pk, route in subscriptions.items()}
+        self.partitions = PartitionTracker({pk: promise.total_seconds() for pk, promise in promises.items()})
         self.poller = Poller(self.partitions, subscriptions)
         self.subscriptions = subscriptions
         self.host = host
