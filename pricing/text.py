@@ -48,4 +48,6 @@ def is_text(cell: str) -> bool:
 
 def one_line(text: str) -> str:
     """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
-    return " ".join("".join(char if char.isprintable() else " " for char in text).split())
+    if not text.isprintable():
+        text = "".join(char if char.isprintable() else " " for char in text)
+    return " ".join(text.split())

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
-from functools import cache
+from functools import cache, lru_cache
 
 from babel import Locale
 from babel.numbers import NumberPattern, get_currency_precision, parse_pattern
@@ -66,10 +66,15 @@ def currency_sign(currency: str) -> str:
 
 def format_money(amount: Decimal, currency: str, *, short: bool = False) -> str:
     """Returns “$1,234.50”, “1.234,50 €” or “CHF 88.00”, after “≈” if it is converted. `short` omits zero cents."""
-    region, is_whole = current_format(), short and amount == amount.to_integral_value()
-    pattern = _pattern(currency, is_whole, region)
-    text = region.marks(pattern.apply(amount or Decimal(0), ENGLISH, currency=currency, currency_digits=False))  # no −0
+    is_whole = short and amount == amount.to_integral_value()
+    text = _write_amount(Decimal(amount or 0), currency, is_whole, current_format())  # no −0
     return f"≈{NO_BREAK}{text}" if isinstance(amount, Converted) else text
+
+
+@lru_cache(maxsize=1_024)  # an email names its price many times, and Babel is slow
+def _write_amount(amount: Decimal, currency: str, is_whole: bool, region: RegionFormat) -> str:
+    pattern = _pattern(currency, is_whole, region)
+    return region.marks(pattern.apply(amount, ENGLISH, currency=currency, currency_digits=False))
 
 
 def localize_amounts(text: str) -> str:
