@@ -26,14 +26,15 @@ ALL_OFFERS = f"""(
 )"""  # noqa: S608 (the names are those of our own columns)
 # The offers with their merchants. Prices are stated without sales tax in the United States and Canada, and Hong Kong
 # has none. Elsewhere, a price without tax is one for the trade.
-SHOP_OFFERS = f"""(
+WITH_SHOPS = f"""(
     SELECT offer.*, merchant.name AS merchant_name, merchant.website, merchant.country, merchant.delivers_to,
            split_part(terms, ',', 1) IN ({", ".join(f"'{basis}'" for basis in Basis if basis)})
            OR offer.tax = '{TAX_EXCLUDED}' AND CASE WHEN merchant.country = ''
                THEN native_currency NOT IN ('', 'CAD', 'HKD') ELSE merchant.country NOT IN ('US', 'CA', 'HK') END
            AS is_untaxed
-    FROM pricing_anyoffer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
+    FROM {{offers}} offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 )"""  # noqa: S608
+SHOP_OFFERS = WITH_SHOPS.format(offers="pricing_anyoffer")
 # Of the function pricing_lock_offers: a row for each offer, and one with NULLs for a wine without any.
 LOCKED_COLUMNS = f"""
 wine_id, name, vintage, vintage_unknown, (offer).terms, {", ".join(f"(offer).{name}" for name in COLUMNS)}

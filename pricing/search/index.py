@@ -19,7 +19,7 @@ from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
 from pricing.currencies.exchange_rates import latest_rates
 from pricing.events import WINE_DESCRIBED
 from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias, WineDocument
-from pricing.offers.store import SHOP_OFFERS
+from pricing.offers.store import WITH_SHOPS
 from pricing.search import documents, ranks, spelling
 from pricing.search.announcements import ChangedDocument, announce
 from pricing.search.documents import STYLE_MARK, AliasFacts, WineFacts
@@ -33,11 +33,13 @@ LOCK_FOR_REBUILD = "LOCK TABLE pricing_winedocument IN SHARE ROW EXCLUSIVE MODE"
 # An offer's price at the latest rates, which `dollar_values` has.
 DOLLARS_TODAY = f"""CASE WHEN native_currency = '' THEN price_usd
     ELSE least(round(native_price * (%(dollars)s::jsonb ->> native_currency)::numeric, 2), {LARGEST_PRICE}) END"""
+# With stale statistics and without OFFSET, the planner could read all offers of a shop for each wine.
+OFFERS_OF_WINE = "(SELECT * FROM pricing_anyoffer WHERE wine_id = given.wine_id OFFSET 0)"
 # The number of a wine's offers, and its best price at the latest rates. One without tax counts only if all are.
 CURRENT_OFFERS = f"""LATERAL (
     SELECT count(*) AS offers, coalesce(min(usd) FILTER (WHERE NOT is_untaxed), min(usd)) AS best_usd
-    FROM {SHOP_OFFERS} offer, LATERAL (SELECT {DOLLARS_TODAY} AS usd) price
-    WHERE offer.wine_id = given.wine_id AND withdrawn_at IS NULL
+    FROM {WITH_SHOPS.format(offers=OFFERS_OF_WINE)} offer, LATERAL (SELECT {DOLLARS_TODAY} AS usd) price
+    WHERE withdrawn_at IS NULL
 ) current"""  # noqa: S608  (constants)
 # Returns a ChangedDocument for each wine whose words have changed. The subquery sees the table before the statement.
 UPSERT_DOCUMENTS = f"""

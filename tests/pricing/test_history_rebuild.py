@@ -4,6 +4,7 @@ from contextlib import suppress
 from datetime import timedelta
 from decimal import Decimal
 from io import StringIO
+from itertools import islice, product
 
 import pytest
 from django.core.management import CommandError, call_command
@@ -13,9 +14,10 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.testing import run_pending
 from pricing.history import rebuilding
-from pricing.models import Availability, PriceHistory
+from pricing.models import Availability, PriceHistory, Wine
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests.helpers import rows_read
 from tests.helpers.cast import NOW, merchant, price, wine
 from tests.helpers.pricing.observed import seen
@@ -187,11 +189,33 @@ def test_a_rebuild_is_not_quadratic_with_stale_statistics_and_little_memory() ->
     with transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(COPY_MESSAGE, {"event_id": event_id, "count": count})
         cursor.execute(QUEUE_EVERY_THIRD)
-        cursor.execute("SET LOCAL work_mem = '64kB'")
+        cursor.execute("SET LOCAL work_mem = '64kB'; SET LOCAL hash_mem_multiplier = 1")
         assert "Missing in the history: 1,600." in run()
         PriceHistory.objects.filter(event_id=event_id).delete()
-        rows_read.believe_empty(TABLES)
+        rows_read.analyze(TABLES)
         with rows_read.counting_rows() as counts:
+            assert "Missing in the history: 1." in run("--dry-run")
+            rows_read.believe_empty(TABLES)
             assert "Missing in the history: 1." in run()
         transaction.set_rollback(True)
-    assert max(counts.values()) < 40 * count
+    assert max(counts.values()) < 60 * count
+
+
+PROJECTION_TABLES = ["pricing_wine", "pricing_anyoffer", "pricing_dailyprice", "pricing_winedocument"]
+
+
+@pytest.mark.expensive
+@pytest.mark.parametrize("projection", ["analytics-rollup", "search-index"])
+def test_no_other_rebuild_is_quadratic_with_stale_statistics(projection: str) -> None:
+    count = 2_000
+    names = ["".join(letters) for letters in islice(product("bdfgklmnprst", "aeiou", repeat=3), count)]
+    wines = Wine.objects.bulk_create(Wine(id=f"wn_{name}", name=name.title(), vintage=2016) for name in names)
+    observations = [PriceObservation(each.pk, Decimal(20), NOW) for each in wines]
+    record_observations(merchant=merchant(), observations=observations, attributes={}, now=NOW)
+    run_pending("price-history", projection)
+    with transaction.atomic():
+        rows_read.believe_empty([*TABLES, *PROJECTION_TABLES, "pricing_searchword"])
+        with rows_read.counting_rows() as counts:
+            call_command("rebuild", projection, stdout=StringIO(), stderr=StringIO())
+        transaction.set_rollback(True)
+    assert {sql: rows for sql, rows in counts.items() if rows > 40 * count} == {}
