@@ -9,6 +9,7 @@ from decimal import Decimal
 from urllib.parse import urlsplit
 
 from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.counts import without_other_counts
 from pricing.following.product_pages.product import Variant
 from pricing.money.amount_text import NUMBER, SIGN_IN_TEXT, amount_of, currencies_around
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing
@@ -64,9 +65,9 @@ def read_caption(variant: Variant) -> Caption:
 
 
 def shown_packing(line: str) -> Packing | None:
-    """Returns the size in the line of a price, but not the unit of a price per litre. Raises UnclearSizeError."""
+    """Returns the size in the line of a price, but no instalments or price per litre. Raises UnclearSizeError."""
     line = _COUNT_IN_WORDS.sub(lambda count: f"{count[1]} {_COUNTS[count[2].lower()]}", line)
-    return find_packing(_PER_UNIT.sub(" ", line))[0]
+    return find_packing(_PER_UNIT.sub(" ", without_other_counts(line)))[0]
 
 
 def without_amount(caption: str, amount: Decimal) -> str:

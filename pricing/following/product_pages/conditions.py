@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
+from pricing.following.product_pages.counts import is_count_of_bottles, without_other_counts
 from pricing.following.product_pages.document import words_of
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product_area import ProductArea
@@ -19,7 +20,7 @@ from pricing.text import fold
 MAX_LINES_APART = 5  # of two prices for one product
 MAX_REDUCTION = 4  # a price that is this many times as high is rather for a case
 MAX_NOTE_WORDS = 12
-# A number of bottles, in any language: not a size, a share, a time or a part of a date.
+# What may be a number of bottles: not a size, a share, a time or a part of a date.
 _COUNT = re.compile(
     r"(?<![0-9.,/:])(?:[2-6]|12|18|24|36)"
     rf"(?![0-9]|[.,/:][0-9]| ?(?:%|[cm]?l\b|lit)|(?:\.|th|nd|rd)? ?(?:{shop_words.TIME}))"
@@ -44,7 +45,7 @@ def names_condition(price: ShownPrice, area: ProductArea) -> bool:
     """Reads only the price's own words."""
     higher = _find_higher(price, area)
     if not price.caption:  # it is in a long sentence
-        return bool(higher) and _is_condition(fold(area.lines[price.line_number].text))
+        return bool(higher) and _is_condition(fold(without_other_counts(area.lines[price.line_number].text)))
     words = _own_words(price)
     if is_for_members(price) or shop_words.CODE.search(words):  # “Club €40”, “€40 with code WINE”
         return True
@@ -54,7 +55,7 @@ def names_condition(price: ShownPrice, area: ProductArea) -> bool:
         return bool(higher) or not PERCENTAGE.search(split_terms(words)[1])
     if _names_only_case(words):  # “€50, case of 6: €40”. If €50 is crossed out, the case is on sale.
         return any(other.kind is AmountKind.PRICE for other in higher)
-    is_count = _QUANTITY_CELL.match(words) or _COUNT.search(words) or shop_words.BOTTLES.search(words)
+    is_count = _QUANTITY_CELL.match(words) or _has_count(words) or shop_words.BOTTLES.search(words)
     return bool(higher and is_count)  # “€40 przy zakupie 6 butelek”
 
 
@@ -64,6 +65,10 @@ def is_for_members(price: ShownPrice) -> bool:
 
 def _is_condition(words: str) -> bool:
     return any(pattern.search(words) for pattern in (shop_words.MEMBERS, shop_words.CODE, shop_words.AT_LEAST))
+
+
+def _has_count(words: str) -> bool:
+    return any(map(is_count_of_bottles, _COUNT.finditer(words)))
 
 
 def _find_higher(price: ShownPrice, area: ProductArea) -> list[ShownPrice]:
@@ -106,7 +111,7 @@ def _without_reduction(text: str) -> str:
 
 
 def _own_words(price: ShownPrice) -> str:
-    return shop_words.NOT_MEMBERS.sub("", fold(without_amount(price.caption, price.amount)))
+    return shop_words.NOT_MEMBERS.sub("", fold(without_other_counts(without_amount(price.caption, price.amount))))
 
 
 def _find_notes(price: ShownPrice, higher: list[ShownPrice], area: ProductArea) -> list[str]:
@@ -142,14 +147,14 @@ def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]
 
 def _is_condition_note(note: str, price: ShownPrice, higher: list[ShownPrice]) -> bool:
     """Lines beside a price also advertise other offers, count reviews and give the product's code."""
-    words = shop_words.NOT_MEMBERS.sub("", fold(note))
+    words = shop_words.NOT_MEMBERS.sub("", fold(without_other_counts(note)))
     if len(words.split()) > MAX_NOTE_WORDS:
         return False
     if not higher:  # “Member price”
         return _names_only_members(words)
     if PERCENTAGE.search(note):  # “Members save 20%”, if that is the difference
         is_about_price = any(states_percentage(note, price, former) for former in higher)
-        return is_about_price and bool(_is_condition(words) or _COUNT.search(words))
+        return is_about_price and (_is_condition(words) or _has_count(words))
     if shop_words.ASIDE.search(words):  # “Free delivery from 6 bottles”
         return False
     if shop_words.MEMBERS.search(words) or shop_words.AT_LEAST.search(words):  # “Members only”, “6 or more”
@@ -166,7 +171,7 @@ def _names_only_members(words: str) -> bool:
 
 def _counts_bottles(words: str) -> bool:
     """“6 bottles” and “vid köp av 6” do, and “12 reviews” does not."""
-    is_purchase = shop_words.FOR_OR_WITH.match(words) and _COUNT.search(words)
+    is_purchase = shop_words.FOR_OR_WITH.match(words) and _has_count(words)
     return bool(is_purchase or shop_words.BOTTLES.search(words) or _names_case(words))
 
 

@@ -30,7 +30,34 @@ OTHER_AMOUNT = _any_of(
     _SAVING,
     r"orders?|over|above|spend|bestellwert|commande|ordin[ei]|pedidos?|deposit|pfand|consigne|statiegeld",
     r"grundpreis|literpreis|unit price|(?:per|pro|au|al|por) lit(?:re|er|ro)|jamforpris|lowest|niedrigste\w*|plus bas",
-    r"payments? of|instal+ments? of|raten|[34] ?x|gift (?:wrap\w*|box|card)|geschenk\w+|cadeau|regalo|total|subtotal",
+    r"payments? of|instal+ments? of|raten|parcelas? de|cuotas? de|(?:monatlich|mtl|monthly|mensuel|mensual)\w*",
+    r"gift (?:wrap\w*|box|card)|geschenk\w+|cadeau|regalo|total|subtotal",
+)
+# What shops count besides bottles. counts.py makes phrases of these.
+NUMBER_WORDS = r"two|three|four|six|twelve|zwei|drei|vier|deux|trois|quatre|due|tre|quattro|dos|tres|cuatro|seis|drie"
+TIMES = r"x|fois|mal|keer|veces|vezes|volte|ganger?"
+INSTALMENTS = (
+    r"instal+ments?|payments|\w*raten?|\w*zahlungen|mensualites|versements|echeances|paiements|pagamenti|cuotas|plazos"
+    r"|pagos|mensualidades|msi|parcelas|prestacoes|termijnen|delen|\w*betal+n?ing[ae][nr]|rater|a[fv]drag|\w*eraa|erassa"
+)
+CREDIT = (
+    r"interest free|zinsfrei\w*|sans frais|senza interessi|tasso zero|sin interes(?:es)?|(?:sem|com) juros|rentevrij\w*"
+    r"|r[ae]ntefri\w*|instal+ments|raten(?:kauf|zahlung)?|cuotas|a plazos|parcelado|a rate|delbetal\w+"
+    r"|klarna|afterpay|clearpay|scalapay|sezzle|affirm|cofidis|oney|sequra|aplazame|riverty|in3"
+)
+POINTS = r"(?:\w*(?:points?|punkte?n?|punt(?:i|os|en)|pontos|po[ae]ng|pistetta)|pts|miles)(?: (?:d[ei] )?f[ie]del\w+)?"
+PAY = r"pay|(?:be)?zahlen?|paye[rz]|paga|pague|parcele|betaal|betala?|maksa"
+BEFORE_COUNT = (
+    rf"{PAY}|earn|collect|get|or|oder|ou|o|of|eller|tai|in|en|em|i|up to|bis zu|jusqu'a|fino a|hasta|ate"
+    r"|with|mit|avec|con|com|met|med|from|ab|des|desde|vanaf|fran?"
+)
+PER_MONTH = (
+    r"(?:(?:per|pro|par|por|pr|im|al?|ao|i|om)\W+|(?<=/) ?)"
+    r"(?:month|mo|monat|mois|mes|mese|maand|mnd|man[ae]d(?:en)?|man|md|kk)\b|(?:monthly|monatlich|mensuales|mensili)\b"
+)
+# After a number, these leave it a number of bottles: “6 or more”, “6 for €40 each”.
+AFTER_BOTTLE_COUNT = (
+    r"x|er|or|oder|ou|o|of|eller|tai|lub|and|und|et|for|fur|pour|per|por|voor|at|a|to|bis|mixed|assort\w+"
 )
 PER_UNIT = re.compile(
     r"(?:/|(?:per|pro|par|por|je|al|le|a)\b) ?(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml|month|mo|monat|mois)\b"
@@ -60,7 +87,8 @@ AT_LEAST = _any_of(
     r"(?:[2-9]|12|24) ?\+|or more|multi ?buy|staffel\w*|abnahme|mixed (?:case|dozen|six)",
 )
 BOTTLES = _any_of(
-    rf"{_SEVERAL} ?(?:bo[tu]|btl|but|fl|garraf|lahv|pull|palack|sticl|stuc?k|stk|pcs|piece|pezz|szt|unit|unid)\w*"
+    rf"{_SEVERAL} ?(?:bo[tu]|btl|but|fl|garraf|lahv|pull|palack|sticl|stuc?k|stk|pcs|piece|pezz|szt|unit|unid)\w*",
+    rf"{_SEVERAL} ?(?:wines|weine?n?|vins|vin(?:i|os|hos|er)|wijnen|st|kpl|ks|kus\w*|uveg|boc[ae]|sise|φιαλ\w+|бутыл\w+)",
 )
 NOT_MEMBERS = re.compile(r"\b(?:non|nicht|niet|no\b|ikke|icke) ?\w+")
 # Followed by words that we do not know, these say for whom a price is, or with what.
