@@ -52,11 +52,12 @@ def is_instalment(amount: Decimal, *, before: str, behind: str, totals: Collecti
     phrase = _BEFORE_INSTALMENT.search(before)
     if phrase and not (_multiplies_bottles(phrase) or _is_about_offer(phrase["rest"])):
         return True
+    if _BEHIND_INSTALMENT.match(behind):
+        return True
     count = _COUNT_WITH_NOUN.search(before)
-    if count and not _names_bottles(before):
-        if any(abs(total / int(count[0]) - amount) <= CENT for total in totals):
-            return True
-    return _BEHIND_INSTALMENT.match(behind) is not None
+    if count is None or _names_bottles(before):
+        return False
+    return any(abs(total / int(count[0]) - amount) <= CENT for total in totals)
 
 
 def is_count_of_bottles(number: re.Match[str]) -> bool:

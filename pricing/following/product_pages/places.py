@@ -7,10 +7,11 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Literal
 
+from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
 from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.amounts import are_near
 from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
 from pricing.following.product_pages.conditions import has_condition, is_other_size
+from pricing.following.product_pages.counts import without_other_counts
 from pricing.following.product_pages.document import clean_text
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import AmountPlace
@@ -21,6 +22,7 @@ from pricing.following.product_pages.shown_terms import find_stated_tax
 from pricing.money.amount_text import NUMBER, SIGN_IN_TEXT, amount_of
 from pricing.names.bottle_sizes import UnclearSizeError
 from pricing.names.stated_terms import split_terms
+from pricing.text import fold
 
 MAX_LABEL_LENGTH = 40
 _TO = re.compile(rf"\s*(?:{SIGN_IN_TEXT})?\s*(?:[-–—]|to|bis|à)\s*(?:{SIGN_IN_TEXT})?\s*", re.IGNORECASE)
@@ -29,12 +31,12 @@ _TO = re.compile(rf"\s*(?:{SIGN_IN_TEXT})?\s*(?:[-–—]|to|bis|à)\s*(?:{SIGN_
 def find_place(price: ShownPrice, area: ProductArea, *, heading: int, has_id: bool) -> AmountPlace:
     """`heading` is the number of the line with the product's name."""
     words = without_amount(price.caption, price.amount) if price.caption else area.lines[price.line_number].text
-    label, above = _read_label(words), _line_above(price, area)
+    label, above = read_label(words), _line_above(price, area)
     text = price.caption or area.lines[price.line_number].text
     return AmountPlace(
         text=clean_text(text if label or len(above) > MAX_LABEL_LENGTH else f"{above} {text}")[:MAX_LINE_LENGTH],
         label=label,
-        label_above=_read_label(above),
+        label_above=read_label(above),
         lines_down=price.line_number - heading,
         currencies=" ".join(sorted(price.currencies)),
         role=_find_role(price, area),
@@ -44,9 +46,9 @@ def find_place(price: ShownPrice, area: ProductArea, *, heading: int, has_id: bo
     )
 
 
-def _read_label(words: str) -> str:
+def read_label(words: str) -> str:
     """Returns what tells an amount from others: “Our price” and “−20%” do not, but a size or “ex VAT” does."""
-    words = PERCENTAGE.sub("", words[:MAX_LINE_LENGTH])
+    words = PERCENTAGE.sub("", without_other_counts(words[:MAX_LINE_LENGTH]))
     size = ""
     with suppress(UnclearSizeError):
         if packing := shown_packing(words):
@@ -93,14 +95,21 @@ def _is_former_of(higher: ShownPrice, price: ShownPrice, area: ProductArea) -> b
         return False
     if higher.currencies != price.currencies or is_other_size(price, higher) or has_condition(price, area):
         return False
-    if find_stated_tax(price, area) != find_stated_tax(higher, area) and split_terms(price.caption)[0].tax:
+    tax = split_terms(price.caption)[0].tax
+    if tax == TAX_EXCLUDED and find_stated_tax(higher, area) != TAX_EXCLUDED:
         return False
     if is_reduced(price, higher, area):
         return True
-    if _read_label(without_amount(price.caption, price.amount)) or not are_near(price.amount, higher.amount):
+    if not price.amount or _names_other_price(without_amount(price.caption, price.amount)):
         return False
-    if split_terms(higher.caption)[0].tax or _is_end_of_range(price, area):
+    if (split_terms(higher.caption)[0].tax and not tax) or _is_end_of_range(price, area):
         return False
     if higher.line_number == price.line_number:
         return True
-    return higher.line_number < price.line_number and not _read_label(_line_above(price, area))
+    return higher.line_number < price.line_number and not _names_other_price(_line_above(price, area))
+
+
+def _names_other_price(words: str) -> bool:
+    """Returns False for words that only state the tax or announce a sale, such as “Ahora” or “Special offer”."""
+    terms, rest = split_terms(words)
+    return bool(terms._replace(tax=TAX_UNKNOWN).words or read_label(shop_words.SALE_LABEL.sub(" ", fold(rest))))

@@ -88,7 +88,8 @@ AT_LEAST = _any_of(
 )
 BOTTLES = _any_of(
     rf"{_SEVERAL} ?(?:bo[tu]|btl|but|fl|garraf|lahv|pull|palack|sticl|stuc?k|stk|pcs|piece|pezz|szt|unit|unid)\w*",
-    rf"{_SEVERAL} ?(?:wines|weine?n?|vins|vin(?:i|os|hos|er)|wijnen|st|kpl|ks|kus\w*|uveg|boc[ae]|sise|φιαλ\w+|бутыл\w+)",
+    rf"{_SEVERAL} ?(?:wines|weine?n?|vins|vin(?:i|os|hos|er)|wijnen|st|kpl|ks|kus\w*)",
+    rf"{_SEVERAL} ?(?:uveg|boc[ae]|steklen\w+|pudel\w*|sise|φιαλ\w+|бутыл\w+)",
 )
 NOT_MEMBERS = re.compile(r"\b(?:non|nicht|niet|no\b|ikke|icke) ?\w+")
 # Followed by words that we do not know, these say for whom a price is, or with what.
@@ -107,6 +108,13 @@ PRICE_LABEL = _any_of(
     r"normaler|current|is|now|only|nur|jetzt|online|each|single|einzel\w+",
     r"per|pro|je|par|por|a|la|al|le|de|unit\w*|stuck|stk?",
     rf"{_DELIVERY}|free|plus|in[ck]l|ex[ck]l?|zzgl|hors",
+)
+# Words that bring in a reduced price, as in “De R$ 120 por R$ 72”.
+NOW = r"now|jetzt|nur|maintenant|ahora|ora|adesso|agora|por|voor|nu|na|nå|nyt"
+SALE_LABEL = _any_of(
+    NOW,
+    r"seulement|solo|apenas|slechts|kun|endast|vain|promo\w*|offer|special|\w*angebot|aktion|soldes?|off?erta|aanbieding",
+    r"actie|tilbud|rea|tarjous",
 )
 # A line with these offers a case beside the bottle, or is about something else.
 ANOTHER_OFFER = _any_of(
@@ -133,6 +141,9 @@ SOLD_OUT = _any_of(
     r"ausverkauft|vergriffen|ausgetrunken|nicht (?:mehr )?(?:verfugbar|lieferbar|vorratig|auf lager)",
     r"epuisee?s?|rupture|indisponi(?:ble|vel)|(?:non|no|plus) (?:disponi?bi?le|en stock)|esaurit[oa]|agotado|esgotado",
     r"sin (?:stock|existencias)|uitverkocht|niet (?:op voorraad|leverbaar|beschikbaar)|slutsald|slut i lager",
+    r"(?:fora de|sem) (?:estoque|stock)|nao disponivel|[ae]s?gotada|fuera de stock|hors stock|fuori stock|non in stock",
+    r"niet meer (?:op voorraad|leverbaar|beschikbaar)|(?:ikke|inte|ej) (?:pa|i) lager|tillfalligt slut|slut pa lager",
+    r"ei (?:varastossa|saatavilla)|loppu varastosta|tilapaisesti loppu|brak w magazynie|discontinued",
     r"u[dt]solgt|loppuunmyyty|wyprzedan[eoy]|niedostepny|vyprodano|elfogyott",
 )
 IN_STOCK = _any_of(

@@ -119,13 +119,13 @@ def test_only_the_likeliest_amount_and_those_with_a_label_can_be_watched():
         ("<p>Bottle €48<p>Magnum €99", 99, "<p>Magnum €89<p>Bottle €48", 89),
         ("<p>€48.00", 48, "<p>€48.00<p>Members: €39.00", 48),
         ("<p>€48.00", 48, "<p><label>Once €48.00</label><p><label>€39.00</label><p>-19%", 48),
-        ("<p>€48.00", 48, "<p>€48.00 €24.00", LAPSED),
+        ("<p>€48.00", 48, "<p>€48.00 €24.00", 24),
         # Another amount takes its place.
         (SALE, 48, "<p>In stock<p>6 or more £43.00", LAPSED),
         (SALE, 48, "<p>In stock<p>Ex tax: £40.00", LAPSED),
         ("<p>Bottle €48<p>Magnum €99", 99, "<p>Bottle €48", LAPSED),
-        ("<p>€48.00<p>€26.00", 48, "<p>€26.00", LAPSED),
-        ("<p>€48.00<p>€26.00", 48, "<p>€25.00", LAPSED),
+        ("<p>€48.00<p>Small<p>€26.00", 48, "<p>€26.00", LAPSED),
+        ("<p>€48.00<p>Small<p>€26.00", 48, "<p>€25.00", LAPSED),
         ("<p>€48.00", 48, "<p>€26.00<p>€48.00", LAPSED),
         ("<p>€48.00", 48, "<p>Decanter €39.00", LAPSED),
         ("<p>€48.00", 48, "<p>Half bottle<p>€26.00", LAPSED),
@@ -139,6 +139,31 @@ def test_only_the_likeliest_amount_and_those_with_a_label_can_be_watched():
 )
 def test_a_later_check_finds_the_confirmed_price_or_none(before, amount, after, expected):
     assert later(confirmed(before, amount), shop_page(after)) == expected
+
+
+@pytest.mark.parametrize(
+    ("usual", "sale"),
+    [
+        ("<p>R$ 120,00", "<p>De R$ 120,00<p>R$ 48,00"),
+        ("<p>R$ 120,00", "<p>De: R$ 120,00 Por: R$ 48,00 em até 2x de R$ 24,00"),
+        ("<p>R$ 120,00", "<p>De R$ 120,00<p>Por apenas<p>R$ 48,00<p>ou 3x de R$ 16,00"),
+        ("<p>€ 120,00", "<p>Van € 120,00 voor € 48,00 incl. btw"),
+        ("<p>120,00 €", "<p>120,00 € Angebot 48,00 €"),
+        ("<p>120,00 €", "<p>120,00 €<p>Ahora 48,00 €"),
+        ("<p>120 kr", "<p>Før 120 kr<p>Nå 48 kr"),
+        ("<p>£120.00", "<p><b>£120.00</b> <b>£48.00</b>"),
+    ],
+)
+def test_a_deep_sale_that_only_a_style_sheet_shows_is_followed_and_can_be_chosen(usual, sale):
+    assert later(confirmed(usual, 120), shop_page(sale)) == 48
+    assert later(confirmed(sale, 48), shop_page(usual)) == 120
+
+
+@pytest.mark.parametrize(
+    "other", ["Half bottle €24.00", "€24.00 37,5 cl", "Gift box €5.00", "€0.00", "€40.00 ex VAT", "Glas<p>€9.00"]
+)
+def test_a_lower_amount_for_something_else_is_no_sale(other):
+    assert later(confirmed("<p>€48.00", 48), shop_page(f"<p>€48.00<p>{other}")) in (48, LAPSED)
 
 
 @pytest.mark.parametrize(
