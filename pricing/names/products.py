@@ -37,6 +37,21 @@ _WINE_WORDS = re.compile(
     r"\b(?:rose(?!'s)|rosato|rosado|rouge|tinto|(?:red|white) blend|blanc de (?:blanc|noir)s?)\b"
     r"|\b(?:brut|demi sec|claret|late bottled)\b|\b(?:red|white|rosso|blanc)$"
 )
+# Red, white, rosé or sparkling wine in one word, but not what is cooked in it or made for it.
+_WINE_IN_ONE_WORD = re.compile(
+    r"(?:\b(?P<preposition>in|i|mit|med|met|fur|til|till|voor) )?"
+    r"\b(?:\w*(?:rot|weiss?|rose|schaum|perl)weine?|(?:roe?d|h?vi[dt]|rose|skum)vin(?:e|er)?|(?:rose|schuim)wijn(?:en)?"
+    r"|(?:puna|valko|rosee?|kuohu)viinit?|\w{4,}(?<!in)sekt|weissherbst)\b"
+)
+# Goods that are named after a wine or its colour. Many languages join these words to others.
+_VINEGARS = r"\w*(?:essig|eddike?|vinager|attika|etikka|azijn)|vinaigrette"
+_SAUCES = r"\w*(?:sauce|sosse|saus|kastike|marinade|gelee)|\w*vins?sas|\w*sovs|molho|salsa (?:de|al|rosa)"
+_COSMETICS = (
+    r"lip(?:stick|gloss)|lippenstift|labial|batom|rossetto|rouge a levres|nagellack|esmalte|shampoo|champu|duschgel"
+    r"|shower gel|\w*seife|soap|savon|jabon|sabonete|eau de (?:parfum|toilette)|desodorante|deodorant"
+)
+_GLASSES = r"\w*(?:wein|vins?|wijn|sekt)(?:glas|glass|glaser|glazen)|glazen|\w*viinilasit?|lasit?"
+_OTHER_GOODS = re.compile(rf"\b(?:{_VINEGARS}|{_SAUCES}|{_COSMETICS}|{_GLASSES})s?\b")
 _BEGINS_AS_WINE = re.compile(r"(?:vino|vinho|vin)\b")  # in South America, wine also comes in 70 cl
 _SPIRITS_BARREL = re.compile(r"\b(?:bourbon|whiske?y|rye|rum|tequila) barrels?\b")
 _AGE = re.compile(r"\b[0-9]{1,2} ?(?:yrs?|yo|years?)\b")
@@ -98,6 +113,9 @@ def is_wine(listed: ListingDetails) -> bool | None:
         return has_year and (has_grape or has_region or WordKind.ESTATE in kinds)
     if WordKind.ACCESSORY in kinds:  # “Looking Glass Merlot 2020”, but not “Brut 2012 gift set”
         return has_year and has_kind and WordKind.PACKAGING not in kinds
+    is_other_goods = bool(_OTHER_GOODS.search(listed.name))  # “Rotwein-Sauce”, but not “El Sauce Malbec 2020”
+    if is_other_goods and has_year + has_grape + has_region + has_kind + is_called_wine < 2:
+        return False
     if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet”, but not “Grappa di Moscato”
         names_barrel = bool(_SPIRITS_BARREL.search(listed.name))
         return not is_spirits_size and (has_year or names_barrel) + has_grape + has_kind + is_called_wine > 1
@@ -121,6 +139,8 @@ def _is_for_other_products(product_type: str) -> bool:
 def _is_named_like_wine(listed: ListingDetails, *, has_region: bool) -> bool:
     """Spirits are named after their cask and age, or the year of their brand: “Sherry 18yr”, “Don Arturo 1946”."""
     if listed.lwin or _WINE_WORDS.search(listed.name):
+        return True
+    if any(not word["preposition"] for word in _WINE_IN_ONE_WORD.finditer(listed.name)):
         return True
     if "sherry" in listed.name and _AGE.search(listed.name):
         return False

@@ -138,6 +138,34 @@ def test_wine_is_told_from_other_products(title, category, size, expected):
 
 
 @pytest.mark.parametrize(
+    "word",
+    [
+        *("Rotwein trocken", "Weißwein", "Bio-Roséwein", "Perlwein", "Winzersekt", "Rødvin", "Hvidvin", "Hvitvin"),
+        *("Rödvin", "Vitvin", "Rosévin", "Punaviini", "Valkoviini", "Kuohuviini", "Roséwijn", "Schuimwijn"),
+    ],
+)
+def test_a_colour_and_wine_in_one_word_are_a_sign_of_wine(word):
+    assert is_wine(read_listing(f"Hollin {word} 0,75l", category="Getränke"))
+
+
+@pytest.mark.parametrize(
+    "title",
+    [
+        *("Rotwein Essig", "Rotweinessig", "Rotwein-Sauce", "Weißwein Soße", "Hvidvin eddike", "Rödvin vinäger"),
+        *("Punaviini kastike", "Red Wine Sauce", "Molho de vinho tinto", "Rotwein Glas", "Rødvin vinglas"),
+        *("Punaviini lasi", "Gulasch mit Rotwein", "Sild i hvidvin", "Labial rosado", "Nagellack Rotwein"),
+        "Weinbrand aus Rotwein",
+    ],
+)
+def test_goods_that_are_named_after_a_wine_stay_out(title):
+    assert not is_wine(read_listing(f"Hollin {title} 500 ml"))
+
+
+def test_a_wine_may_have_such_a_word_in_its_name():
+    assert is_wine(read_listing("El Sauce Malbec 2020"))
+
+
+@pytest.mark.parametrize(
     ("title", "category", "expected"),
     [
         ("VEUVE CLICQUOT RICH 750ML", "", True),

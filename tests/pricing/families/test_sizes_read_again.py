@@ -63,6 +63,13 @@ def test_refused_wines_get_offers_without_arriving_and_then_report_their_drops()
     assert "$15.00" in subject
 
 
+def test_a_wine_whose_only_sign_is_rotwein_gets_its_offer_without_arriving():
+    refused_earlier("Hollin Rotwein trocken 0,75l")
+    watch("hollin", currency="USD")
+    run_job("match-listings")
+    assert (subjects(), AnyOffer.objects.count(), Arrival.objects.count()) == ([], 1, 0)
+
+
 @pytest.mark.django_db(transaction=True)
 def test_a_refused_row_that_only_the_next_list_can_settle_is_no_arrival():
     head, old = "id,title,size,price", "old,Hollin Syrah 2020,75cl,30"
