@@ -83,6 +83,7 @@ class Identifier:
         self._new_families = NewFamilies(self.known.near)
         self._shop = ShopListings(merchant, self.known, in_file)
         self._merged: dict[str, str] = {}  # the wines that replace merged ones whose IDs the merchant sent
+        self._shared_barcodes: set[str] = set()
 
     def identify(self, items: Sequence[Item]) -> list[Identified]:
         products = self._make_products(items)
@@ -93,6 +94,7 @@ class Identifier:
         self._merged = follow_merges(sent_ids) if sent_ids else {}
         self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *(item.wine_id for item in items)})
         self._shop.load({item.source_id for item in items})
+        self._shared_barcodes = self._shop.find_shared_barcodes(set(filter(None, map(_kept_barcode, items))))
         # Listings that keep their wine come first, so that a new product of the shop cannot take it.
         kept = [self._keep(*each) for each in zip(items, products, rows, strict=True)]
         for find in (self._shop.find_by_title, self._find_by_replaced_row):
@@ -285,6 +287,8 @@ class Identifier:
             is_kept = item.listed.wine_id == item.before.listed.wine_id
         elif item.before.listed.packing and product.description.size_ml != wine.size_ml:
             is_kept = False  # “Magnum” has left the title
+        elif (barcode := _kept_barcode(item)) and barcode not in self._shared_barcodes:
+            is_kept = True
         else:
             is_kept = rewording.is_still_same_wine(
                 product,
@@ -404,6 +408,12 @@ def find_new_aliases(listings: Iterable[Listing], *, now: datetime) -> wine_stor
         if wine := known.by_id.get(listing.wine_id or ""):
             identifier.note(wine, identifier.make_product(item_of(listing)))
     return changes
+
+
+def _kept_barcode(item: Item) -> str:
+    """Returns the barcode of a changed listing if that and its vintage have stayed, or else ""."""
+    new, old = item.listed, item.before and item.before.listed
+    return new.gtin if old and (new.gtin, new.vintage) == (old.gtin, old.vintage) else ""
 
 
 def _is_sought(item: Item) -> bool:

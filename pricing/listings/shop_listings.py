@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection
 from dataclasses import replace
 
-from jobs.lib.database import fetch_by_index
+from jobs.lib.database import fetch_by_index, fetch_tuples
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.same_rows import is_derived
 from pricing.models import Merchant
@@ -20,6 +20,12 @@ from pricing.names.shop_names import is_producer
 FIND_SHOP_LISTINGS = """
 SELECT wine_id, source_id, title, producer, category, currency, price::float / coalesce(pack, 1) FROM pricing_listing
 WHERE wine_id = ANY (%(ids)s) AND merchant_id || '' = %(merchant)s AND in_file = %(in_file)s
+"""
+# Vintages and sizes of one wine may have one barcode. A listing without a wine counts as a product of its own.
+FIND_SHARED_BARCODES = """
+SELECT l.gtin FROM pricing_listing l LEFT JOIN pricing_wine w ON w.id = l.wine_id
+WHERE l.merchant_id = %(merchant)s AND l.gtin = ANY (%(barcodes)s)
+GROUP BY l.gtin HAVING count(DISTINCT coalesce(w.family_id::text, l.wine_id, l.source_id)) > 1
 """
 # Returns those of some source IDs that the file that is being imported has.
 FindInFile = Callable[[Collection[str]], Collection[str]]
@@ -53,6 +59,13 @@ class ShopListings:
                 self._missing[wine].append(SoughtWine(described, source_id, prices={currency: price}))
             if not price:
                 self._without_price.add(source_id)
+
+    def find_shared_barcodes(self, barcodes: Collection[str]) -> set[str]:
+        """Returns those of the barcodes that the shop has given to different wines."""
+        if not barcodes:
+            return set()
+        values = {"merchant": self._merchant.pk, "barcodes": sorted(barcodes)}
+        return {barcode for (barcode,) in fetch_tuples(FIND_SHARED_BARCODES, values)}
 
     def find_by_title(self, product: SoughtWine, wines: Collection[KnownWine]) -> KnownWine | None:
         """Returns the wine that the shop has sold under this title. Of several, the one with the nearest price."""

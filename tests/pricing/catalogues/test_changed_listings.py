@@ -198,3 +198,33 @@ def test_a_magnum_that_is_stored_as_a_bottle_moves_with_the_next_list():
     Listing.objects.update(title=f"{SANCERRE} MG.", name=f"{SANCERRE.lower()} mg")
     magnum = send("a", f"1;{SANCERRE} MG.;2021;80", head=HEAD, day=1)[80]
     assert (Wine.objects.get(pk=magnum).size_ml, prices_of(bottle), Arrival.objects.count()) == (1500, [], 0)
+
+
+WITH_BARCODES = "SKU;Wine;EAN;Price"
+BARCODE, OTHER_BARCODE = "4006381333931", "5901234123457"
+SAUVIGNON, BLEND = "Orvane Sauvignon Blanc 2021", "Orvane Sauvignon Blanc Colombard 2021"
+
+
+def test_a_listing_whose_id_and_barcode_stay_keeps_its_wine_and_alerts():
+    earlier_vintage = f"2;Orvane Sauvignon Blanc 2020;{BARCODE};22"
+    wine_id = send("a", f"1;{SAUVIGNON};{BARCODE};20", earlier_vintage, head=WITH_BARCODES)[20]
+    create_alert(wine_id, "16.00")
+    assert send("a", f"1;{BLEND};{BARCODE};15", earlier_vintage, head=WITH_BARCODES, day=1)[15] == wine_id
+    [subject] = subjects()
+    assert "$15.00" in subject
+
+
+@pytest.mark.cases(1)
+@pytest.mark.parametrize(
+    ("title", "barcode", "barcode_of_other_wine"),
+    [
+        (BLEND, BARCODE, BARCODE),
+        (BLEND, OTHER_BARCODE, ""),
+        (SAUVIGNON.replace("2021", "2022"), BARCODE, ""),
+        (f"{SAUVIGNON} Magnum", BARCODE, ""),
+    ],
+)
+def test_a_shared_or_new_barcode_or_another_bottling_keeps_no_wine(title, barcode, barcode_of_other_wine):
+    other = f"2;Hollin Syrah 2020;{barcode_of_other_wine};30"
+    wine_id = send("a", f"1;{SAUVIGNON};{BARCODE};20", other, head=WITH_BARCODES)[20]
+    assert send("a", f"1;{title};{barcode};20", other, head=WITH_BARCODES, day=1)[20] not in (wine_id, None)
