@@ -130,6 +130,12 @@ def move_alerts(
 
 
 @Callback
+def correct_page_alerts(*, user_id: int, source_id: str, target_id: str, factor: int) -> None:
+    """Moves the alerts of a private wine whose prices were too low by the factor. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
 def move_bottles(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
     """Moves the bottles in people's cellars. Connected by cellars."""
     raise NotImplementedError

@@ -341,6 +341,7 @@ def _record(
         is_correction=file.is_correction,
         lapses_unpriced=file.lapses_unpriced,
         has_arrivals=not (file.is_first_import or file.is_correction),
+        no_arrivals=file.first_readable,
         now=now,
     )
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)

@@ -104,6 +104,7 @@ def record_prices(
     is_whole_list: bool = False,
     is_correction: bool = False,
     has_arrivals: bool = False,
+    no_arrivals: Collection[str] = (),
     lapses_unpriced: bool = False,
 ) -> list[ListingResult]:
     """Updates a merchant's listings and records their prices. Returns the results in the same order.
@@ -115,7 +116,7 @@ def record_prices(
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
     `in_file` tells which other listings the same catalogue file has. `is_whole_list`: the rest have gone.
     `is_correction`: a person says that the earlier data was misread, so neither its wines nor its prices count.
-    `has_arrivals`: a listing that is new to us is also new at the shop.
+    `has_arrivals`: a listing that is new to us is also new at the shop, unless its source ID is in `no_arrivals`.
     `lapses_unpriced`: a listing in stock without a price has not sold out; we could not read its price.
     """
     with transaction.atomic():
@@ -156,7 +157,9 @@ def record_prices(
         newly_listed = [
             observed.wine_terms
             for new, observed in zip(to_record, observations, strict=True)
-            if has_arrivals and _is_newly_listed(listings[new.source_id], before[new.source_id])
+            if has_arrivals
+            and new.source_id not in no_arrivals
+            and _is_newly_listed(listings[new.source_id], before[new.source_id])
         ]
         outcomes = record_observations(
             merchant=merchant,

@@ -218,6 +218,11 @@ class CatalogueFile(models.Model):
         return bool((self.settings or {}).get("first_import"))
 
     @property
+    def first_readable(self) -> frozenset[str]:
+        """Returns the IDs of the rows that were on sale before we could read their prices."""
+        return frozenset((self.settings or {}).get("first_readable", ()))
+
+    @property
     def lapses_unpriced(self) -> bool:
         """Returns whether a row in stock without a price is a product whose price we could not read."""
         return bool((self.settings or {}).get("lapses_unpriced"))

@@ -19,7 +19,7 @@ from pricing import labels
 from pricing.feeds.errors import FeedError
 from pricing.fetching.client import Download, FetchError
 from pricing.fetching.hosts import HostBusyError
-from pricing.following.pasted import hosts, prices, publishing, services, stored
+from pricing.following.pasted import hosts, older_pins, prices, publishing, services, stored
 from pricing.following.pasted.pins import (
     MissingError,
     Pin,
@@ -27,6 +27,7 @@ from pricing.following.pasted.pins import (
     UnreadPriceError,
     find_variant,
     is_from_text,
+    may_have_sold_out,
     narrow,
     note_rivals,
     renew,
@@ -116,12 +117,10 @@ def _download(source: PastedPage) -> tuple[Reading, str]:
 
 
 def _choose_etag(source: PastedPage) -> str:
-    """With cached pages, the ETag is theirs. A reading may lack the canonical address, places or combinations."""
-    if not source.product or "canonical_url" not in source.product or source.cached_pages:
+    """With cached pages, the ETag is theirs. An older reading has no notices, and none has all combinations."""
+    if not source.product or "notices" not in source.product or source.cached_pages:
         return ""
     product = stored.load_reading(source.product).product
-    if not (product.is_marked_up or product.places):
-        return ""
     return "" if any(options_in(variant.url) for variant in product.variants) else source.etag
 
 
@@ -188,11 +187,12 @@ def _record_bottle(followed: FollowedBottle, found: Reading | MissingError, now:
     """Returns why the bottle is missing, or ""."""
     if followed.private_wine and followed.private_wine.retired_at:  # by an operator
         return labels.PAGE_BLOCKED
+    was_false_case = isinstance(found, Reading) and older_pins.forget_other_counts(followed, now=now)
     try:
         variant = _find_variant(followed, found, now)
         if not followed.listing_id or publishing.may_be_public(followed):
             with transaction.atomic():
-                prices.record_price(followed, variant, now=now, is_later_reading=True)
+                prices.record_price(followed, variant, now=now, is_later_reading=not was_false_case)
     except (MissingError, FeedError) as error:
         prices.end_offer(followed, is_lapse=isinstance(error, UnreadPriceError | FeedError), now=now)
         return error.message if isinstance(error, FeedError) else str(error)
@@ -211,6 +211,9 @@ def _find_variant(followed: FollowedBottle, reading: Reading | MissingError, now
     variant = find_variant(pin, reading)
     if variant.is_price_unread:
         raise UnreadPriceError(labels.VARIANT_PRICE_UNREAD)
+    older_pins.add_notices(followed, reading, variant)
+    if may_have_sold_out(stored.load_pin(followed.pin), reading, variant):
+        raise UnreadPriceError(labels.MAYBE_SOLD_OUT)
     error_class = UnreadPriceError if variant.in_stock else MissingError
     if variant.price and pin.variant.price:
         low, high = sorted((variant.price, pin.variant.price))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -65,6 +66,18 @@ def find_variant(pin: Pin, reading: Reading) -> Variant:
     if is_from_text(pin, reading):
         return _find_shown(pin, reading)
     return _find_candidate(pin, narrow(pin, reading))
+
+
+def may_have_sold_out(pin: Pin, reading: Reading, variant: Variant) -> bool:
+    """Returns whether a changed price comes with a notice of selling out that the user has not seen.
+
+    The price and the button may then be those of the wine that the shop suggests instead.
+    """
+    if pin.is_provisional or variant.price == pin.variant.price:
+        return False
+    if not all(each.in_stock for each in reading.product.variants):  # the notice is explained
+        return False
+    return bool(Counter(reading.product.notices) - Counter(pin.reading.product.notices))
 
 
 def is_from_text(pin: Pin, reading: Reading) -> bool:

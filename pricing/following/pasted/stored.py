@@ -19,6 +19,7 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
     if not isinstance(value, PageBottle):
         reading = dumped.get("reading", dumped)
         del reading["product"]["other_combinations"]  # they are among the variants by now
+        del reading["product"]["has_other_counts"]
         _move_beside_product(reading)
     return dumped
 
@@ -28,8 +29,9 @@ def _move_beside_product(reading: Json) -> None:
     for name in ("tags", "shop_name", "places"):
         if value := reading["product"].pop(name):
             reading[name] = value
-    if (url := reading["product"].pop("canonical_url")) is not None:
-        reading["canonical_url"] = url
+    for name in ("canonical_url", "notices"):
+        if (value := reading["product"].pop(name)) is not None:
+            reading[name] = value
 
 
 def _to_json(value: object) -> object:
@@ -44,6 +46,7 @@ def load_reading(stored: Json) -> Reading:
     beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
     beside["shop_name"] = stored.get("shop_name", "")
     beside["places"] = tuple(AmountPlace(**place) for place in stored.get("places", ()))
+    beside["notices"] = tuple(stored["notices"]) if "notices" in stored else None
     return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 

@@ -11,7 +11,7 @@ from decimal import Decimal
 
 from pricing.following.product_pages import shop_words
 from pricing.money import CENT
-from pricing.names.bottle_sizes import find_packing_words
+from pricing.names.bottle_sizes import MAX_TEXT_LENGTH, find_packing_words
 from pricing.names.spans import Span, blank, fold_in_place
 from pricing.names.stated_terms import NO_TERMS, split_terms
 
@@ -38,8 +38,12 @@ _COUNTS_NOTHING_ELSE = re.compile(rf" *(?:$|[^\w ]|[0-9]|(?:{shop_words.AFTER_BO
 def without_other_counts(words: str) -> str:
     """Removes phrases such as “or 3 payments with your card” from a price's words. Bottles, sizes and terms stay."""
     text = re.sub(r"\s+", " ", words)
-    phrases = [phrase for phrase in _PHRASE.finditer(fold_in_place(text)) if not _multiplies_bottles(phrase)]
+    phrases = _find_phrases(text)
     return blank(text, map(_find_extent, phrases)) if phrases else words
+
+
+def has_other_counts(text: str) -> bool:
+    return bool(_find_phrases(text))
 
 
 def is_instalment(amount: Decimal, *, before: str, behind: str, totals: Collection[Decimal]) -> bool:
@@ -64,6 +68,11 @@ def is_count_of_bottles(number: re.Match[str]) -> bool:
     """Returns False if the word after a number in a folded text is for something else, as in “12 reviews”."""
     behind = number.string[number.end() :]
     return bool(_COUNTS_NOTHING_ELSE.match(behind)) or _names_bottles(" ".join([number[0], *behind.split()[:2]]))
+
+
+def _find_phrases(text: str) -> list[re.Match[str]]:
+    phrases = _PHRASE.finditer(fold_in_place(text[:MAX_TEXT_LENGTH]))
+    return [phrase for phrase in phrases if not _multiplies_bottles(phrase)]
 
 
 def _multiplies_bottles(phrase: re.Match[str]) -> bool:

@@ -24,7 +24,8 @@ def find_doubt(error: UnreadablePageError, known_names: Iterable[str]) -> str:
         return str(error)
     if not any(is_heading_of(product.name, name) for name in known_names):
         return ""
-    return labels.NO_MARKUP if str(error) in (labels.NO_PRODUCT, labels.SEVERAL_PRODUCTS) else str(error)
+    is_advice_for_pasting = str(error) in (labels.NO_PRODUCT, labels.NO_PRODUCT_NAME, labels.SEVERAL_PRODUCTS)
+    return labels.NO_MARKUP if is_advice_for_pasting else str(error)
 
 
 def is_heading_of(heading: str, name: str) -> bool:

@@ -84,3 +84,5 @@ class PageProduct:
     other_combinations: tuple[Variant, ...] = ()  # without prices, which are on the pages at their links
     shop_name: str = ""  # with its separator, if the page has it in the product's name. Older readings have kept it
     places: tuple[AmountPlace, ...] = ()  # without markup: one for each variant. An old stored reading has none
+    notices: tuple[str, ...] | None = ()  # words such as “sold out” near it. None in a stored reading that lacks them
+    has_other_counts: bool = False  # such as instalments, near its price. It is not stored

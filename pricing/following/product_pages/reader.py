@@ -14,6 +14,7 @@ from pricing.following.product_pages.addresses import names_variant, split_addre
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.product_pages.cases import read_minimum, sell_by, settle_case
 from pricing.following.product_pages.combination_form import CombinationForm, find_form
+from pricing.following.product_pages.counts import has_other_counts
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
 from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
 from pricing.following.product_pages.marked_up import confirm_prices
@@ -25,7 +26,7 @@ from pricing.following.product_pages.product_area import ProductArea, find_area
 from pricing.following.product_pages.shop_name import take_shop_name
 from pricing.following.product_pages.shown import ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
-from pricing.following.product_pages.shown_stock import check_stock
+from pricing.following.product_pages.shown_stock import check_stock, list_notices
 from pricing.following.product_pages.shown_terms import add_shown_terms
 from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
@@ -73,7 +74,8 @@ def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: 
     if may_read_text and not (own or by_id):
         subject.heading = unmarked.find_heading(page, shown) or subject.heading
     nodes = [node for each in own for node in each]
-    name, shop_name = take_shop_name(nodes, heading=subject.heading, shops=_shop_names(formats[0], nodes, tags, url))
+    shops = _shop_names(formats[0], nodes, tags, url)
+    name, shop_name = take_shop_name(nodes, heading=subject.heading, shops=shops)
     area, own_part = find_area(shown, name), OwnPart(page, name)
     facts = read_facts(own_part, nodes)
     form = find_form(own_part, url, facts) if own else None
@@ -84,13 +86,15 @@ def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: 
     product = PageProduct(
         name=name,
         variants=(),
-        producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
+        producer=_producer(nodes, described.producer, name, shops),
         category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
         tags=join_tags(described.tags, read_marked_up_tags(nodes)),
         is_marked_up=bool(own and name),
         delivers_to=_destinations(nodes),
         canonical_url=subject.canonical_url,
         shop_name=shop_name,
+        notices=list_notices(shown, area),
+        has_other_counts=any(has_other_counts(line.text) for line in area.lines.values()),
     )
     visible = _VisiblePage(page, url, shown, area, own_part, facts, form, product)
     image_url = absolute_url(url, tags.get("og:image", ""))
@@ -98,9 +102,9 @@ def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: 
     variants = _read_markup(reader, own, name, shown, image_url=image_url) if name else []
     if not variants and reader.has_seen_damaged:
         raise visible.without_price(labels.ONLY_DAMAGED, in_stock=False)
-    if not variants and may_read_text and name and not form:
+    if not variants and may_read_text and (name or shown.all) and not form:
         others = [name_of(node) for each in found for node in each if not any(node is same for same in nodes)]
-        return visible.read_text(by_id, other_products=others, image_url=image_url)
+        return visible.read_text(by_id, other_products=others, shops=shops, image_url=image_url)
     if not product.is_marked_up:
         raise visible.without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
     if not variants:
@@ -132,11 +136,16 @@ class _VisiblePage:
         area = confirm_prices(self.area, [variant.price for variant in variants])
         return self._with_attributes(self._add_shown(check_prices(variants, self.shown, area), area))
 
-    def read_text(self, by_id: ShownPrice | None, *, other_products: list[str], image_url: str) -> PageProduct:
+    def read_text(
+        self, by_id: ShownPrice | None, *, other_products: list[str], shops: set[str], image_url: str
+    ) -> PageProduct:
         """Makes a variant of each amount that may be the price. Raises UnreadablePageError."""
         area = unmarked.find_text_area(self.shown, self.product.name, other_products)
         amounts = unmarked.list_amounts(self.shown, area, by_id)
-        if reason := unmarked.find_refusal(self.product, self.shown, area, amounts, other_products):
+        reason = unmarked.find_refusal(
+            self.product, self.shown, area, amounts, other_products=other_products, shop_names=shops
+        )
+        if reason:
             raise self.without_price(reason)
         variants: list[Variant] = []
         for price, _ in amounts:
@@ -148,6 +157,7 @@ class _VisiblePage:
             variants=tuple(variants),
             selected=variants[0] if amounts[0].place.has_id else None,
             is_marked_up=False,
+            notices=list_notices(self.shown, area),
             places=tuple(amount.place for amount in amounts),
         )
 

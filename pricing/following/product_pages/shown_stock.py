@@ -13,11 +13,12 @@ from selectolax.lexbor import LexborHTMLParser
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.lines import Line, Looks
 from pricing.following.product_pages.product import Variant
-from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.product_area import LINES_ABOVE_HEADING, ProductArea
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.text import fold
 
 MAX_NOTICE_WORDS = 8
+MAX_NOTICE_LENGTH = 200  # of a sentence that may say so too
 _MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
 
 
@@ -44,6 +45,15 @@ def says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
         return True
     own_lines = (line for line in shown.lines if not line.looks(Looks.OTHER_PRODUCTS | Looks.MARGIN))
     return not (_says_in_stock(area) or any(map(_can_buy, own_lines)))
+
+
+def list_notices(shown: ShownPrices, area: ProductArea) -> tuple[str, ...]:
+    """Returns each mention of selling out near the product, or on a badge above its heading, whatever it is about."""
+    heading = min(area.lines, default=0)
+    lines = [*shown.lines[max(heading - LINES_ABOVE_HEADING, 0) : heading], *area.lines.values()]
+    elsewhere = Looks.CHOICE | Looks.LINK | Looks.HIDDEN | Looks.MARGIN
+    texts = (line.text for line in lines if not line.looks(elsewhere) and len(line.text) <= MAX_NOTICE_LENGTH)
+    return tuple(notice for text in texts for notice in shop_words.SOLD_OUT.findall(fold(text)))
 
 
 def is_buy_button(line: Line) -> bool:

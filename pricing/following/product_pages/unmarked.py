@@ -17,6 +17,7 @@ from pricing import labels
 from pricing.constants import LARGEST_NATIVE_PRICE
 from pricing.following.product_pages.document import attribute, clean_text, words_of
 from pricing.following.product_pages.lines import ADD_TO_CART, Looks
+from pricing.following.product_pages.lists import begins_with_list, has_only_listed_prices
 from pricing.following.product_pages.marked_up import is_only_list_price
 from pricing.following.product_pages.places import find_place
 from pricing.following.product_pages.product import AmountPlace, PageProduct
@@ -30,8 +31,6 @@ MAX_AMOUNTS = 8
 MAX_LABEL_WORDS = 4  # more are a sentence about something else
 MAX_HEADINGS = 50
 MAX_LINES_TO_PRICE = 150  # further than with markup, since a person looks at the result
-LINES_TO_LINK = 3  # from the name of a listed product to its price
-LISTED_PRODUCTS = 3  # so many in a row make a list
 _TITLE_PARTS = re.compile(r"\s[|–—•:»-]+\s")
 _OTHER_PRICE = re.compile(
     r"[0-9]|ship|deliver|total|cart|basket|sav|unit|tax|vat|net|used|member|min|max|filter|relat|recomm|similar|sell",
@@ -91,12 +90,19 @@ def find_refusal(
     shown: ShownPrices,
     area: ProductArea,
     amounts: list[ShownAmount],
+    *,
     other_products: Collection[str],
+    shop_names: Collection[str],
 ) -> str:
     """Returns why none of the amounts can be watched, or ""."""
     has_product = product.is_marked_up or any(amount.place.has_id for amount in amounts)
-    if not has_product and (_lists_products(shown, area) or (len(other_products) > 1 and not amounts)):
-        return labels.SEVERAL_PRODUCTS
+    if not has_product:
+        is_named_after_shop = words_of(product.name) in map(words_of, shop_names)
+        may_be_list = is_named_after_shop or not (amounts or says_sold_out(shown, area))
+        if begins_with_list(shown, area) or (may_be_list and has_only_listed_prices(shown, area)):
+            return labels.SEVERAL_PRODUCTS
+        if len(other_products) > 1 and not amounts:
+            return labels.SEVERAL_PRODUCTS
     if amounts:
         return "" if any(amount.place.role == "price" for amount in amounts) else labels.ONLY_RANGE
     if says_sold_out(shown, area):
@@ -104,7 +110,7 @@ def find_refusal(
     if any(price.kind is AmountKind.FORMER and price.currencies for price in area.amounts):
         return labels.ONLY_LIST_PRICE
     if not (has_product or area.lines) and any(price.currencies for price in shown.all):
-        return labels.NO_PRODUCT
+        return labels.NO_PRODUCT_NAME
     return labels.NO_PRODUCT if not has_product and _has_only_links(area) else labels.NO_PRICE
 
 
@@ -112,17 +118,6 @@ def _has_only_links(area: ProductArea) -> bool:
     """Returns whether the heading is that of a home page or a menu."""
     below_heading = [line for line in area.lines.values() if not line.looks(Looks.TITLE | Looks.HEADING)]
     return bool(below_heading) and all(line.looks(Looks.LINK) for line in below_heading)
-
-
-def _lists_products(shown: ShownPrices, area: ProductArea) -> bool:
-    """Returns whether the first prices each come with a link of their own, as in a category."""
-    prices = (price for price in shown.all if price.currencies and price.kind is AmountKind.PRICE)
-    priced = dict.fromkeys(price.line_number for price in prices if price.line_number in area.lines)
-    names = set()
-    for number in list(priced)[:LISTED_PRODUCTS]:
-        lines = [area.lines[near] for near in range(number - LINES_TO_LINK, number + 1) if near in area.lines]
-        names.add(" ".join(line.text for line in lines if line.looks(Looks.LINK)))
-    return len(names - {""}) == LISTED_PRODUCTS
 
 
 def find_price_by_id(page: LexborHTMLParser, shown: ShownPrices) -> ShownPrice | None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import gzip
 import json
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple, TypedDict
@@ -82,6 +82,7 @@ class PriceList:
     read_at: datetime | None = None
     interruption: FetchError | None = None
     has_unread_pages: bool = False  # so that the wines on them are no arrivals
+    first_readable: Sequence[str] = ()  # IDs of rows that were on sale before we could read them: no arrivals either
 
 
 class ListPage(NamedTuple):

@@ -207,6 +207,7 @@ def _file_settings(source: PriceSource, price_list: PriceList, charset: str) -> 
     if source.kind == Kind.SITEMAP:
         snapshot["lapses_unpriced"] = True
         snapshot["has_unread_pages"] = price_list.has_unread_pages
+        snapshot["first_readable"] = list(price_list.first_readable)
     if currency := (source.stated or {}).get("currency"):
         snapshot["stated_currency"] = currency
         if not source.followed_at:  # the merchant gets it when the shop is followed

@@ -120,6 +120,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         note=" ".join(filter(None, [*_describe_pass(source, pacing, daily), problem])),
         interruption=interruption,
         has_unread_pages=pacing.has_unread_pages(),
+        first_readable=sorted(visits.first_readable),
     )
 
 

@@ -32,6 +32,7 @@ from pricing.names.stated_terms import StatedTerms, split_title
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
 NAMES = ""  # the key in `SitemapPage.taxes`, which no product has, of the present names by the first ones
+NEVER_CLEAR = "?"  # the identity of a listing whose variant was in doubt from its first reading
 
 BOTTLE = Packing(1, BOTTLE_ML)
 
@@ -99,7 +100,7 @@ def page_of_listing(source_id: str) -> str:
 
 def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:
     """Returns a listing for each name among the variants, and then those that the page no longer has."""
-    before = [listing for listing in before if not _is_placeholder(listing)]
+    before = [listing for listing in before if not (_is_placeholder(listing) or _was_false_case(listing, product))]
     by_name = _group(product, before)
     before = _follow_names(product, by_name, before)
     before = _follow_rewording(product, by_name, before)
@@ -114,7 +115,7 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
         elif chosen := _choose(name, product, variants, old) if is_clear else None:
             listings[name] = _listing(name, chosen, product, url, old)
         elif old is None:
-            listings[name] = PageListing(name, doubt=doubt)
+            listings[name] = PageListing(name, identity=NEVER_CLEAR, doubt=doubt)
         else:  # If its codes have not settled the doubt, several sizes may share them.
             keys = [read_codes(variant, product).key for variant in variants]
             is_shared = not old.identity or old.identity in keys
@@ -139,6 +140,15 @@ def end_listings(listings: Iterable[PageListing], *, doubt: str) -> list[PageLis
     return [replace(each, is_current=False, doubt=doubt if each.is_current or each.doubt else "") for each in listings]
 
 
+def find_first_readable(before: Iterable[PageListing], listings: Iterable[PageListing]) -> list[PageListing]:
+    """Returns the listings that are new to us only because we could read no price of theirs before."""
+    old = list(before)
+    if not any((each.doubt or each.in_stock) and not each.price for each in old):
+        return []
+    priced = {each.key for each in old if each.price}
+    return [each for each in listings if each.price and each.key not in priced]
+
+
 def without_shop_name(listings: Iterable[PageListing], shop_name: str) -> list[PageListing]:
     """Renames the listings that an earlier reading has named after the shop, so that they keep their IDs."""
     return [_rename(listing, listing.name.replace(shop_name, "")) for listing in listings]
@@ -147,6 +157,11 @@ def without_shop_name(listings: Iterable[PageListing], shop_name: str) -> list[P
 def _is_placeholder(listing: PageListing) -> bool:
     """Returns whether it was listed only to find its wine, without ever having a price that we could read."""
     return listing.in_stock and not listing.price
+
+
+def _was_false_case(listing: PageListing, product: PageProduct) -> bool:
+    """Returns whether it has had no price since a reading that took the page's instalments for bottles."""
+    return product.has_other_counts and listing.identity is None and not listing.url
 
 
 def _rename(listing: PageListing, name: str) -> PageListing:
@@ -220,6 +235,8 @@ def _is_reworded(old: PageListing, name: str, variants: list[Variant], product: 
     one, other = read_listing(name), read_listing(old.name)
     if one.unclear or (one.vintage, one.packing, one.terms) != (other.vintage, other.packing, other.terms):
         return False
+    if old.gtin and old.gtin == variants[0].gtin:  # it keeps its ID, and listings/identify.py decides about its wine
+        return True
     return is_reworded(_as_sought(name, _price(variants[0]), old), _as_sought(old.name, old.price, old))
 
 

@@ -29,6 +29,7 @@ from pricing.following.shops.sitemap.products import (
     PageListing,
     dump_listings,
     end_listings,
+    find_first_readable,
     list_without_prices,
     listing_id,
     load_listings,
@@ -61,6 +62,7 @@ class Visits:
         self._last_error = ""
         self.visited = self.requests = self.answered = self.products = 0
         self.delivers_to: set[str] = set()
+        self.first_readable: set[str] = set()  # IDs of listings that were on sale before we could read their prices
 
     def read(self, pages: Iterable[SitemapPage], time_limit: timedelta) -> None:
         """Raises FetchError, NoPriceListError or HostBusyError if the shop as a whole cannot be read now."""
@@ -149,6 +151,7 @@ class Visits:
         if self._walk and any(listing.is_current for listing in listings):
             self._walk.refuse_copy(page, product.canonical_url or "")
         self.delivers_to |= product.delivers_to
+        self.first_readable |= {listing_id(page.url_hash, each) for each in find_first_readable(before, listings)}
         return listings
 
     def _forget_shop_name(self, page: SitemapPage, before: list[PageListing], shop_name: str) -> list[PageListing]:

@@ -3,8 +3,10 @@
 import pytest
 
 from pricing.following.pasted.bottles import read_bottle
+from pricing.following.shops.sitemap.products import read_listings
+from tests.helpers.pasted.markup import page, product
 from tests.pricing.following.pasted.test_shown_prices import euros, published
-from tests.pricing.following.pasted.test_unmarked import read, shop_page
+from tests.pricing.following.pasted.test_unmarked import URL, read, shop_page
 
 OTHER_COUNTS = [
     *("em até 6x de €20,00 sem juros", "ou 6x €20,00", "<b>6x</b> de <b>€20,00</b> no cartão", "em 12x sem juros"),
@@ -25,10 +27,10 @@ LAYOUTS += ("<p>€150.00<p>€120.00<p>{}",)
 def test_another_count_leaves_one_bottle_at_its_price(words):
     for body in (layout.format(words) for layout in LAYOUTS):
         assert published(body, euros("120")) == ["120"], body
-        product = read(shop_page(body))
-        assert [variant.price for variant in product.variants] in ([120], [120, 150]), body
-        bottle, place = read_bottle(product, product.variants[0]), product.places[0]
-        assert (bottle.terms, product.variants[0].quantity, place.has_condition) == ("", 1, False), body
+        found = read(shop_page(body))
+        assert [variant.price for variant in found.variants] in ([120], [120, 150]), body
+        bottle, place = read_bottle(found, found.variants[0]), found.places[0]
+        assert (bottle.terms, found.variants[0].quantity, place.has_condition) == ("", 1, False), body
 
 
 @pytest.mark.parametrize(
@@ -41,8 +43,8 @@ def test_another_count_leaves_one_bottle_at_its_price(words):
 def test_a_count_of_bottles_is_still_a_case(words, bottles):
     for body in (f"<p>€120.00 {words}", f"<p>{words}: €120.00"):
         assert published(body, euros("120")) != ["120"], body
-        product = read(shop_page(body))
-        assert read_bottle(product, product.variants[0]).terms == f"case_{bottles}", body
+        found = read(shop_page(body))
+        assert read_bottle(found, found.variants[0]).terms == f"case_{bottles}", body
 
 
 @pytest.mark.parametrize(
@@ -50,8 +52,8 @@ def test_a_count_of_bottles_is_still_a_case(words, bottles):
     ["caixa com 6 garrafas em até 3x de €40,00", "em 3x sem juros, caixa de 6", "6 x 75cl or 3 payments of €40"],
 )
 def test_a_case_may_be_paid_in_instalments(words):
-    product = read(shop_page(f"<p>€120.00 {words}"))
-    assert [read_bottle(product, variant).terms for variant in product.variants] == ["case_6"]
+    found = read(shop_page(f"<p>€120.00 {words}"))
+    assert [read_bottle(found, variant).terms for variant in found.variants] == ["case_6"]
 
 
 @pytest.mark.parametrize(
@@ -60,6 +62,13 @@ def test_a_case_may_be_paid_in_instalments(words):
 )
 def test_a_condition_beside_another_count_stays_one(words):
     assert published(f"<p><del>€150.00</del> €120.00 {words}", euros("120")) == []
+
+
+def test_instalments_do_not_settle_which_of_two_unnamed_offers_is_left():
+    listings = []
+    for offers in ([euros("120"), euros("65")], [euros("65")]):
+        listings = read_listings(read(page(product(*offers), body="<p>Pay in 3")), URL, listings)
+    assert [listing.price for listing in listings] == [""]
 
 
 def test_a_short_sale_is_no_instalment():

@@ -9,7 +9,7 @@ from pricing.following.pasted.shown_pins import can_find_again
 from pricing.following.product_pages.product import UnreadablePageError
 from pricing.following.product_pages.reader import extract_product
 from pricing.models import AnyOffer, FollowedBottle, Listing
-from tests.helpers.pasted.markup import NAME, item, offer, page, product
+from tests.helpers.pasted.markup import NAME, item, offer, page, product, tags
 from tests.helpers.pasted.user import choose, next_day, paste, signed_in, submit, text_of
 from tests.pricing.following.pasted.test_erasure import trust
 
@@ -25,6 +25,13 @@ def read(html):
 
 def shop_page(body, **more):
     return page(body=body + CART, **more)
+
+
+def cards(tag, look=""):
+    card = (
+        '<div class="{look}"><{tag}><a href="/{n}">Cuvée {n}</a></{tag}><p>Red<p>75 cl<p>Dry<p>No. {n}<p>€{n}0.00</div>'
+    )
+    return "".join(card.format(tag=tag, look=look, n=n) for n in "2345")
 
 
 def later(pin, html):
@@ -84,7 +91,10 @@ def test_a_followed_shop_gets_no_price_from_the_text():
     [
         (shop_page("<p>Free delivery over €90"), labels.NO_PRICE),
         ('<title>Quay Wines</title><div id="app"></div>', labels.NO_PRICE),
-        ("<title>Quay Wines</title><p>Corkscrews for €5", labels.NO_PRODUCT),
+        ("<title>Quay Wines</title><p>Corkscrews for €5", labels.NO_PRODUCT_NAME),
+        (f"<title>Item details</title><p><b>{NAME}</b><p>Price €48.00", labels.NO_PRODUCT_NAME),
+        (f"<p><b>{NAME}</b><p>Price €48.00", labels.NO_PRODUCT_NAME),
+        (page(body=f"<h2>You may also like</h2>{cards('h3')}"), labels.NO_PRICE),
         (shop_page("<p>€30.00 – €48.00"), labels.ONLY_RANGE),
         (page(body="<p>Out of stock"), labels.SOLD_OUT_WITHOUT_PRICE),
         (page(heading="Quay Wines", body='<p><a href="/red">Red wines</a>'), labels.NO_PRODUCT),
@@ -98,6 +108,30 @@ def test_a_refusal_gives_its_reason(html, reason):
     with pytest.raises(UnreadablePageError) as refused:
         read(html)
     assert str(refused.value) == reason
+
+
+SHOP_AS_HEADING = tags(site_name="Quay Wines") + "<title>Red wines | Quay Wines</title><p>Quay Wines"
+
+
+@pytest.mark.parametrize(
+    "html",
+    [
+        SHOP_AS_HEADING + cards("h2"),
+        SHOP_AS_HEADING + "<p>Price from<p>€5<p>to<p>€500" + cards("p"),
+        page(heading="Rotwein", body=cards("h3")),
+        page(heading="Rotwein", body=cards("p", "product-card")),
+        page(heading="Rotwein", body="".join(f'<p><a href="/{n}">Cuvée {n} €{n}0.00</a>' for n in "234")),
+        "<title>Search</title>" + cards("p"),
+    ],
+)
+def test_a_list_is_refused_as_a_list(html):
+    with pytest.raises(UnreadablePageError, match=labels.SEVERAL_PRODUCTS):
+        read(html)
+
+
+@pytest.mark.parametrize("top", ["", '<h2><a href="/figeac">More by Figeac</a></h2>', '<p><a href="/">Reviews</a>'])
+def test_other_wines_below_a_bottle_make_no_list(top):
+    assert read(page(body=f"{top}<p>€48.00{CART}<h2>Our favourites</h2>{cards('h3')}")).variants[0].price == 48
 
 
 def test_only_the_likeliest_amount_and_those_with_a_label_can_be_watched():

@@ -1,0 +1,107 @@
+"""Corrects a bottle that was confirmed on a reading which took instalments for bottles, or looked for no notices."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+
+from pricing import callbacks
+from pricing.following.pasted import prices, publishing, stored
+from pricing.following.pasted.bottles import read_bottle
+from pricing.following.pasted.pins import Pin, Reading
+from pricing.following.pasted.shown_pins import can_find_again
+from pricing.following.product_pages.captions import shown_packing, without_amount
+from pricing.following.product_pages.counts import without_other_counts
+from pricing.following.product_pages.document import clean_text
+from pricing.following.product_pages.places import read_label
+from pricing.following.product_pages.product import AmountPlace, Variant
+from pricing.models import AnyOffer, FollowedBottle, Wine
+from pricing.names.bottle_sizes import UnclearSizeError, find_packing
+from pricing.terms import Terms
+
+
+def forget_other_counts(followed: FollowedBottle, *, now: datetime) -> bool:
+    """Takes instalments out of the pin, and ends the case that they have made. Returns whether there was one.
+
+    Call it in a transaction.
+    """
+    old_pin = stored.load_pin(followed.pin)
+    if old_pin.reading.product.notices is not None:  # a reading that has them knows instalments too
+        return False
+    pin = _correct_pin(old_pin)
+    followed.pin = stored.dump(pin)
+    bottle = stored.load_bottle(followed.details)
+    terms, read_terms = Terms.parse(bottle.terms), Terms.parse(read_bottle(pin.reading.product, pin.variant).terms)
+    is_false_case = terms.is_case and terms.bottles == _find_false_count(old_pin.variant) and not read_terms.is_case
+    if not (is_false_case and followed.private_wine):  # such a price was never clear enough to be public
+        return False
+    followed.details = stored.dump(replace(bottle, terms=replace(terms, bottles=1).key))
+    _replace_wine(followed, followed.private_wine, factor=terms.bottles, now=now)
+    return True
+
+
+def add_notices(followed: FollowedBottle, reading: Reading, variant: Variant) -> None:
+    """Gives the pin the notices of a page that still has the price of its offer. The caller saves the pin.
+
+    Without markup, it takes the whole reading: the words of an instalment may have counted as a condition.
+    """
+    pin, product = stored.load_pin(followed.pin), reading.product
+    if pin.reading.product.notices is not None or not (variant.in_stock and _is_known_price(followed, pin, variant)):
+        return
+    if product.places and variant.price == pin.variant.price and can_find_again(product, variant):
+        followed.pin = stored.dump(Pin(reading, variant))
+    else:
+        with_notices = replace(pin.reading.product, notices=product.notices)
+        followed.pin = stored.dump(replace(pin, reading=replace(pin.reading, product=with_notices)))
+
+
+def _is_known_price(followed: FollowedBottle, pin: Pin, variant: Variant) -> bool:
+    offers = AnyOffer.objects.filter(wine=prices.wine_of(followed), merchant=prices.merchant_of(followed))
+    asked = (offer.case_price or offer.native_price or offer.price_usd for offer in offers)
+    return variant.price == pin.variant.price or variant.price in asked
+
+
+def _correct_pin(pin: Pin) -> Pin:
+    old = pin.reading.product
+    product = replace(
+        old,
+        variants=tuple(map(_correct_variant, old.variants)),
+        selected=old.selected and _correct_variant(old.selected),
+        places=tuple(map(_correct_place, old.places, old.variants)),
+    )
+    return replace(pin, reading=replace(pin.reading, product=product), variant=_correct_variant(pin.variant))
+
+
+def _correct_variant(variant: Variant) -> Variant:
+    shown_as = clean_text(without_other_counts(variant.shown_as))
+    if shown_as == variant.shown_as:
+        return variant
+    quantity = 1 if variant.quantity == _find_false_count(variant) else variant.quantity
+    return replace(variant, shown_as=shown_as.strip(" ·"), quantity=quantity)
+
+
+def _correct_place(place: AmountPlace, variant: Variant) -> AmountPlace:
+    text = clean_text(without_other_counts(place.text))
+    if text == place.text or not (place.label and variant.price):
+        return place
+    label = read_label(without_amount(text, variant.price))
+    return replace(place, text=text, label=label, has_condition=place.has_condition and bool(label))
+
+
+def _find_false_count(variant: Variant) -> int | None:
+    """Returns the number of bottles that the variant's caption has only if its instalments are taken for them."""
+    with suppress(UnclearSizeError):
+        with_instalments, without = find_packing(variant.shown_as)[0], shown_packing(variant.shown_as)
+        if with_instalments and (without is None or without.pack == 1):
+            return with_instalments.pack
+    return None
+
+
+def _replace_wine(followed: FollowedBottle, old: Wine, *, factor: int, now: datetime) -> None:
+    """All prices of the old wine were too low by the factor, so the bottle gets a wine without a history."""
+    prices.end_offer(followed, is_lapse=True, now=now)
+    wine = publishing.make_private(followed, now=now)
+    callbacks.correct_page_alerts(user_id=followed.user_id, source_id=old.pk, target_id=wine.pk, factor=factor)
+    old.merged_wines.update(merged_into=wine)
+    Wine.objects.filter(pk=old.pk).update(retired_at=now, merged_into=wine)

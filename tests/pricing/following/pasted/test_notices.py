@@ -1,0 +1,84 @@
+"""A new notice of selling out puts a changed price in doubt. The pages are model-written."""
+
+import pytest
+
+from pricing import labels
+from pricing.following.pasted import stored
+from pricing.following.pasted.pins import Pin, Reading, find_variant, may_have_sold_out
+from pricing.models import AnyOffer, FollowedBottle
+from tests.helpers.pasted.markup import offer, page, product
+from tests.helpers.pasted.user import follow_page, next_day, signed_in
+from tests.pricing.following.pasted.test_unmarked import CART, GONE, URL, confirmed, later, read, shop_page
+
+SUCCESSOR = '<div><a href="/other">Monte Claro 2022</a><p><del>USD 99</del> USD 84</div>'
+HIDDEN_BY_STYLE_SHEET = '<p class="badge">Sold out'
+
+
+def is_in_doubt(before, after):
+    first, reading = read(before), Reading(URL, read(after))
+    pin = stored.load_pin(stored.dump(Pin(Reading(URL, first), first.variants[0])))
+    return may_have_sold_out(pin, reading, find_variant(pin, reading))
+
+
+@pytest.mark.parametrize(
+    "notice",
+    [
+        *("Esgotado", "Fora de estoque", "Agotada", "Ikke på lager", "Tillfälligt slut", "Niet meer leverbaar"),
+        "Dieser Wein ist leider ausverkauft, aber wir haben hier einen anderen für Sie ausgesucht",
+    ],
+)
+def test_a_new_notice_outweighs_the_button_of_another_wine(notice):
+    assert is_in_doubt(shop_page("<p>USD 120"), shop_page(f"<p>{notice}{SUCCESSOR}"))
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "expected"),
+    [
+        (f"<p>USD 120{HIDDEN_BY_STYLE_SHEET}", f"<p>USD 84{HIDDEN_BY_STYLE_SHEET}", False),
+        (f"<p>USD 120{HIDDEN_BY_STYLE_SHEET}", f"<p>USD 84{HIDDEN_BY_STYLE_SHEET}<p>Sold out", True),
+        ("<p>USD 120", "<p>USD 120<p>Sold out", False),
+        ("<p>USD 120", '<p>USD 84<div class="related"><p>Sold out</div>', False),
+        ("<p>USD 120", "<p>USD 84<select><option>Magnum, sold out</select>", False),
+    ],
+)
+def test_only_a_new_notice_about_a_new_price_counts(before, after, expected):
+    assert is_in_doubt(shop_page(before), shop_page(after)) is expected
+
+
+@pytest.mark.parametrize(("magnum", "expected"), [("InStock", True), ("OutOfStock", False)])
+def test_with_markup_a_notice_counts_unless_another_variant_explains_it(magnum, expected):
+    before = page(product(offer("120", name="75cl"), offer("260", name="Magnum")), body=CART)
+    offers = offer("84", name="75cl"), offer("260", name="Magnum", availability=magnum)
+    assert is_in_doubt(before, page(product(*offers), body=f"<p>Sold out{CART}")) is expected
+
+
+def test_a_notice_without_a_button_ends_the_offer():
+    assert later(confirmed("<p>R$ 120,00", 120), page(body="<p>R$ 84,00<p>Fora de estoque")) == GONE
+
+
+def forget_notices():
+    for followed in FollowedBottle.objects.all():
+        del followed.pin["reading"]["notices"]
+        followed.save()
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_sold_out_bottle_sends_no_drop_and_an_older_pin_learns_the_usual_notices(site):
+    def shows(body):
+        return site.shows("/figeac", shop_page(HIDDEN_BY_STYLE_SHEET + body).encode())
+
+    follow_page(signed_in(), shows("<p>USD 120"), target="100", choice="$120.00")
+    shows("<p>USD 110")
+    assert next_day() == []
+    forget_notices()
+    assert next_day() == []
+
+    shows(f"<p>Esgotado{SUCCESSOR}")
+    assert next_day() == []
+    assert AnyOffer.objects.get().lapsed_at
+    assert FollowedBottle.objects.get().missing_reason == labels.MAYBE_SOLD_OUT
+
+    shows("<p>USD 90")
+    [email] = next_day()
+    assert "$90.00" in email
