@@ -7,6 +7,7 @@ reasons quote the provider, without email addresses.
 
 from __future__ import annotations
 
+import re
 import smtplib
 import ssl
 from typing import Any
@@ -15,11 +16,17 @@ from jobs.email.smtp_replies import ADDRESS, ReplyMeaning, SmtpCommand, classify
 from jobs.errors import AwayError, PermanentError, RefusedError, RejectedError, ThrottledError, TransientError
 
 KEY_REUSED = "invalid_idempotent_request"  # Resend's error for another email under the same idempotency key
-# Statuses that every email would get: they are about our key, the address of the API, or our rate.
-STATUSES_FOR_ALL_EMAILS = {401, 402, 403, 404, 405, 407, 408, 421, 425, 429}
-# The sender or our account is not accepted: Postmark's ErrorCode for unknown and unconfirmed sender signatures and for
-# accounts that may not send, and Resend's name for the same.
-SENDER_NOT_ACCEPTED = {"400", "401", "405", "412", "413", "invalid_from_address"}
+# Statuses that every email would get: they are about our key or account, the address of the API, or our rate.
+STATUSES_FOR_ALL_EMAILS = {401, 402, 403, 404, 405, 407, 408, 421, 425, 429, 451}
+SENDER_NOT_ACCEPTED = {
+    *("400", "401"),  # Postmark: the sender signature is unknown or unconfirmed
+    *("10", "405", "412", "413", "422", "1480"),  # Postmark: our token, account, server or IP address may not send
+    *("invalid_from_address", "invalid_access", "invalid_region"),  # Resend
+}
+# Postmark's 300 and Resend's validation_error are for any field. Only their text says that it is one of our settings.
+OUR_SETTING = re.compile(r"""['"`](?:from|reply[-_]?to)['"`]|sender signature|api key|domain is not verified""", re.I)
+STREAM_NOT_ACCEPTED = {"1235", "1236"}  # Postmark. Emails of our other message stream may get through
+TOO_LARGE = 413
 GATEWAY_LOST_ANSWER = {502, 504}  # the provider’s own servers may have accepted the email behind the gateway
 LONGEST_PAUSE = 5.0  # seconds of Retry-After that are a pause between requests; more is an outage
 LONGEST_QUOTE = 400  # characters
@@ -70,10 +77,14 @@ def error_from_http(status: int, code: str | None, retry_after: float, text: str
     if status in STATUSES_FOR_ALL_EMAILS or not 400 <= status < 500:
         reason = f"The email provider is unavailable: it answered {quote(status, text)}."
         return AwayError(reason, retry_after=retry_after, may_have_happened=status in GATEWAY_LOST_ANSWER)
-    if code in SENDER_NOT_ACCEPTED:
-        answer = quote(status, f"{code} {text}")
+    answer = quote(status, f"{code or ''} {text}")
+    if code in SENDER_NOT_ACCEPTED or OUR_SETTING.search(text):
         return AwayError(f"The email provider does not accept our sender or account: it answered {answer}.")
-    return PermanentError(f"The email provider refused the email: it answered {quote(status, text)}.")
+    if code in STREAM_NOT_ACCEPTED:
+        return SenderRejectedError(f"The email provider does not accept our message stream: it answered {answer}.")
+    is_from_provider = code is not None or status == TOO_LARGE  # and not from a proxy, which may refuse all emails
+    kind = PermanentError if is_from_provider else UnclearRefusalError
+    return kind(f"The email provider refused the email: it answered {quote(status, text)}.")
 
 
 def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:

@@ -14,7 +14,7 @@ import time
 from contextlib import suppress
 from typing import Any
 
-from anymail.exceptions import AnymailAPIError, AnymailError, AnymailRecipientsRefused
+from anymail.exceptions import AnymailAPIError, AnymailError, AnymailInvalidAddress, AnymailRecipientsRefused
 from django.core.mail import EmailMessage
 from django.core.mail.backends.base import BaseEmailBackend
 
@@ -105,6 +105,8 @@ def _interpret(error: Exception) -> Exception:
             return RefusedError("The email provider refused the recipient.")
         case AnymailAPIError():
             return _interpret_response(error.response)
+        case AnymailInvalidAddress() if "`from_email`" in str(error):
+            return AwayError("The email provider cannot send from our sender: it is no valid address.")
         case AnymailError():  # an address or a header that the provider cannot send
             return PermanentError(f"The email provider cannot send this email ({type(error).__name__}).")
         case smtplib.SMTPException() | OSError():

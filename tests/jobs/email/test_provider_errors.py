@@ -4,6 +4,7 @@ import smtplib
 from datetime import UTC, datetime
 
 import pytest
+from django.core.mail import EmailMessage
 
 from jobs.email.provider_errors import (
     SENDER_NOT_ACCEPTED,
@@ -14,8 +15,10 @@ from jobs.email.provider_errors import (
     error_from_smtp,
     parse_error_code,
 )
+from jobs.email.transport import send_email
 from jobs.errors import AwayError, PermanentError, RefusedError, RejectedError, ThrottledError, TransientError
 from jobs.lib.http.retry_after import LONGEST_RETRY_AFTER, parse_retry_after
+from tests.jobs.email.conftest import Provider
 
 
 @pytest.mark.parametrize(
@@ -51,6 +54,39 @@ def test_an_http_status_is_an_outage_a_permanent_error_or_a_transient_one(
     assert type(error) is meaning
     if meaning is AwayError and name not in SENDER_NOT_ACCEPTED:
         assert error.retry_after == 7.0  # type: ignore[attr-defined]
+
+
+@pytest.mark.parametrize(
+    ("status", "code", "text", "meaning"),
+    [
+        (422, "300", "Invalid 'From' address: 'us@a.example' is not a verified sender signature.", AwayError),
+        (422, "300", "Error parsing 'From': Illegal email domain 'a' in address 'us@a'.", AwayError),
+        (422, "300", "Invalid 'To' address: 'from@b'.", PermanentError),
+        (422, "1480", "You are not authorized to send emails from your current IP address.", AwayError),
+        (422, "1235", "The stream provided: 'weekly' does not exist on this server.", SenderRejectedError),
+        (422, "validation_error", "Invalid `from` field.", AwayError),
+        (422, "validation_error", "Invalid `to` field.", PermanentError),
+        (400, "validation_error", "API key is invalid", AwayError),
+        (451, "security_error", "", AwayError),
+        (400, None, "", UnclearRefusalError),  # a proxy's page
+    ],
+)
+def test_an_error_that_other_emails_would_get_too_makes_no_dead_letter(
+    status: int, code: str | None, text: str, meaning: type[Exception]
+) -> None:
+    assert type(error_from_http(status, code, 0, text)) is meaning
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("sender", "to", "meaning"), [("us", "a@b.example", AwayError), ("us@a.example", "a", PermanentError)]
+)
+def test_only_an_invalid_recipient_is_the_emails_own_fault(
+    provider: Provider, sender: str, to: str, meaning: type[Exception]
+) -> None:
+    provider()
+    with pytest.raises(meaning, match="cannot send"):
+        send_email(EmailMessage("Subject", "Text", sender, [to]))
 
 
 def test_a_short_retry_after_is_a_pause_and_a_long_one_an_outage() -> None:
