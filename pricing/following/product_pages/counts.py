@@ -15,21 +15,25 @@ from pricing.names.bottle_sizes import MAX_TEXT_LENGTH, find_packing_words
 from pricing.names.spans import Span, blank, fold_in_place
 from pricing.names.stated_terms import NO_TERMS, split_terms
 
+MAX_INTEREST = Decimal("1.25")  # what instalments add up to, as a multiple of the price
 _COUNT = rf"(?:(?<![0-9][.,])[0-9]{{1,4}}(?![0-9]|[.,][0-9])|{shop_words.NUMBER_WORDS})"
 _TIMES = rf"{_COUNT} ?(?:{shop_words.TIMES})"  # “6x”, “3 fois”
 _TIMES_BEHIND = rf"x ?{_COUNT}(?= [^\W\d])"  # “x3 with Alma”
 _INSTALMENTS = rf"{_COUNT} (?:[^\W\d]+ ){{0,3}}?(?:{shop_words.INSTALMENTS})"  # “4 interest-free payments”
 _PAY_IN = rf"(?:{shop_words.PAY}) (?:\w+ )?(?:in|en|em|i) {_COUNT}(?: ?x)?"  # “Pay in 3”
 _POINTS = rf"{_COUNT} ?(?:[^\W\d]+ )?(?:{shop_words.POINTS})"  # “40 loyalty points”
+_EARNING = rf"(?:{shop_words.EARN}) (?:\w+ ){{0,4}}?(?:{shop_words.POINTS})[^()|·•;,]*"  # “Earn 3x points with…”
 _PHRASE = re.compile(
     rf"(?<!\w)(?:(?:{shop_words.BEFORE_COUNT}) )*"
-    rf"(?:{_PAY_IN}|{_INSTALMENTS}|{_POINTS}|{shop_words.CREDIT}|(?P<times>{_TIMES}|{_TIMES_BEHIND}))(?!\w)"
+    rf"(?:{_EARNING}|{_PAY_IN}|{_INSTALMENTS}|{_POINTS}|{shop_words.CREDIT}|(?P<times>{_TIMES}|{_TIMES_BEHIND}))(?!\w)"
 )
 _BEFORE_INSTALMENT = re.compile(
     rf"(?<!\w)(?!1 ?x)(?:{_PAY_IN}|{_INSTALMENTS}|(?P<times>{_TIMES}))(?!\w)(?P<rest>[^0-9()|·•;,]{{0,35}})$"
 )
 _BEHIND_INSTALMENT = re.compile(rf"\W*(?:{_TIMES_BEHIND}|{shop_words.PER_MONTH})")
 _COUNT_WITH_NOUN = re.compile(rf"(?<![\w.,])(?:[2-9]|[1-4][0-9])(?= (?!{shop_words.TIME})[^\W\d]{{3}}[^0-9]*$)")
+# “€40 en 3 fois” may also be the whole price. Not two: a sale at half price may be paid in two instalments.
+_COUNT_BEHIND = re.compile(rf"\W*(?:\w+ )?([3-9]|[1-4][0-9]) ?(?:{shop_words.TIMES}|{shop_words.INSTALMENTS})\b")
 _MULTIPLIER = re.compile(r"\bx ?[0-9]+\b(?![.,][0-9]| ?[cm]?l)|\b[0-9]+ ?x\b")
 _END_OF_CLAUSE = re.compile(r"[()|·•;]|,\s|$")
 _COUNTS_NOTHING_ELSE = re.compile(rf" *(?:$|[^\w ]|[0-9]|(?:{shop_words.AFTER_BOTTLE_COUNT})\b)")
@@ -49,7 +53,7 @@ def has_other_counts(text: str) -> bool:
 def is_instalment(amount: Decimal, *, before: str, behind: str, totals: Collection[Decimal]) -> bool:
     """Returns whether an amount is one of several payments, by the folded words around it.
 
-    In a language that we do not know, their number times the amount is one of the `totals` that the page shows above.
+    Where the words leave a doubt, the payments must add up to one of the `totals` that the page shows above.
     """
     if _names_bottles(_END_OF_CLAUSE.split(behind)[0]):  # “6 x €20 a bottle”
         return False
@@ -58,7 +62,9 @@ def is_instalment(amount: Decimal, *, before: str, behind: str, totals: Collecti
         return True
     if _BEHIND_INSTALMENT.match(behind):
         return True
-    count = _COUNT_WITH_NOUN.search(before)
+    if count := _COUNT_BEHIND.match(behind):
+        return any(total <= (amount + CENT) * int(count[1]) <= total * MAX_INTEREST for total in totals)
+    count = _COUNT_WITH_NOUN.search(before)  # in a language that we do not know
     if count is None or _names_bottles(before):
         return False
     return any(abs(total / int(count[0]) - amount) <= CENT for total in totals)
@@ -67,7 +73,9 @@ def is_instalment(amount: Decimal, *, before: str, behind: str, totals: Collecti
 def is_count_of_bottles(number: re.Match[str]) -> bool:
     """Returns False if the word after a number in a folded text is for something else, as in “12 reviews”."""
     behind = number.string[number.end() :]
-    return bool(_COUNTS_NOTHING_ELSE.match(behind)) or _names_bottles(" ".join([number[0], *behind.split()[:2]]))
+    if _COUNTS_NOTHING_ELSE.match(behind) or shop_words.PURCHASE.search(number.string):
+        return True
+    return _names_bottles(" ".join([number[0], *behind.split()[:2]]))
 
 
 def _find_phrases(text: str) -> list[re.Match[str]]:

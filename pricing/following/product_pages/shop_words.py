@@ -47,13 +47,18 @@ CREDIT = (
 )
 POINTS = r"(?:\w*(?:points?|punkte?n?|punt(?:i|os|en)|pontos|po[ae]ng|pistetta)|pts|miles)(?: (?:d[ei] )?f[ie]del\w+)?"
 PAY = r"pay|(?:be)?zahlen?|paye[rz]|paga|pague|parcele|betaal|betala?|maksa"
+EARN = r"(?:members )?(?:earn|collect|get)|sammel\w+|erhalten|gagne[rz]|guadagna|ottieni|gana|ganhe|spaar|\w*tj[ae]na?"
 BEFORE_COUNT = (
-    rf"{PAY}|earn|collect|get|or|oder|ou|o|of|eller|tai|in|en|em|i|up to|bis zu|jusqu'a|fino a|hasta|ate"
+    rf"{PAY}|split|into|or|oder|ou|o|of|eller|tai|in|en|em|i|up to|bis zu|jusqu'a|fino a|hasta|ate"
     r"|with|mit|avec|con|com|met|med|from|ab|des|desde|vanaf|fran?"
 )
 PER_MONTH = (
     r"(?:(?:per|pro|par|por|pr|im|al?|ao|i|om)\W+|(?<=/) ?)"
     r"(?:month|mo|monat|mois|mes|mese|maand|mnd|man[ae]d(?:en)?|man|md|kk)\b|(?:monthly|monatlich|mensuales|mensili)\b"
+)
+# Beside these, a number is one of bottles whatever follows it: “if 6 are ordered”.
+PURCHASE = _any_of(
+    r"buy\w*|bought|order\w*|\w*kauf\w*|bestel\w+|ach[ae]t\w*|acquist\w+|compr[ae]\w*|kj?o[pb]\w*|zakup\w*"
 )
 # After a number, these leave it a number of bottles: “6 or more”, “6 for €40 each”.
 AFTER_BOTTLE_COUNT = (

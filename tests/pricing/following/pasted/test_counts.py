@@ -18,6 +18,7 @@ OTHER_COUNTS = [
     *("Betaal in 3 keer met in3", "Delbetala från 11 €/mån", "eller 4 rater à 30,00 €", "tai 12 erää, 10,00 €/kk"),
     *("lub 3 raty po 40,00 €", "6 taksit 20,00 €", "Earn 12 points with this purchase", "+ 6 Club points"),
     *("Sammeln Sie 12 Treuepunkte", "Gagnez 12 points de fidélité", "2x Punkte", "4 reviews", "Optjen 24 bonuspoint"),
+    *("à partir de 40,00 € en 3 fois", "€21,50 em 6x", "Split into 4 payments", "Earn 3x points with your Club card"),
 ]
 LAYOUTS = ("<p>€120.00 <span>{}</span>", "<p>€120.00<p>{}", "<p><del>€150.00</del> €120.00 {}")
 LAYOUTS += ("<p>€150.00<p>€120.00<p>{}",)
@@ -58,7 +59,15 @@ def test_a_case_may_be_paid_in_instalments(words):
 
 @pytest.mark.parametrize(
     "words",
-    ["in 3 instalments for members", "92 points, ab 6 Flaschen", "vid köp av 6", "on 6 wines", "6 şişe", "3x ab 6 Fl."],
+    [
+        "in 3 instalments for members",
+        "92 points, ab 6 Flaschen",
+        "vid köp av 6",
+        "on 6 wines",
+        "if 6 are ordered",
+        "6 şişe",
+        "3x ab 6 Fl.",
+    ],
 )
 def test_a_condition_beside_another_count_stays_one(words):
     assert published(f"<p><del>€150.00</del> €120.00 {words}", euros("120")) == []
