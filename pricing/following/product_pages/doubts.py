@@ -20,9 +20,7 @@ def find_doubt(error: UnreadablePageError, known_names: Iterable[str]) -> str:
     product = error.product
     if product is None or not any(variant.in_stock for variant in product.variants):
         return ""
-    if product.is_marked_up:
-        return str(error)
-    if not any(is_heading_of(product.name, name) for name in known_names):
+    if not (product.is_marked_up or any(is_heading_of(product.name, name) for name in known_names)):
         return ""
     is_advice_for_pasting = str(error) in (labels.NO_PRODUCT, labels.NO_PRODUCT_NAME, labels.SEVERAL_PRODUCTS)
     return labels.NO_MARKUP if is_advice_for_pasting else str(error)

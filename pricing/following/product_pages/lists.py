@@ -1,73 +1,68 @@
-"""Tells a list of products, such as a category, from the page of one product, if neither has markup."""
+"""Tells a list of products, such as a category, from the page of one product, if neither has markup.
+
+A list repeats one card: a link, and then a price. A product's page begins with a price that is unlike what follows.
+"""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
+from itertools import islice, pairwise
+
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.lines import Line, Looks
-from pricing.following.product_pages.product_area import ProductArea
 from pricing.following.product_pages.shown import AmountKind, ShownPrices
 from pricing.following.product_pages.shown_stock import is_buy_button
-from pricing.text import fold
+from pricing.text import fold, is_text
 
-LISTED_PRODUCTS = 3  # so many in a row make a list
-LINES_TO_LINK = 3  # from the name of a listed product to its price
-LINES_OF_CARD = 12  # the same, where we have another reason to expect a list
+LISTED_PRODUCTS = 3  # so many cards in a row make a list
+COMPARED_CARDS = 4
+LINES_TO_PRICE = 12  # from a card's link
+LINES_TO_FIRST_PRICE = 6  # the same where it may be the product's own, which has links above it too
+EXTRA_LINES = 3  # that a card may have besides twice those of another, for badges and a former price
 _APART = Looks.HIDDEN | Looks.MARGIN
+_NUMBER_OF_RESULTS = re.compile(r"\( ?[0-9]+ ?\)$")
 
 
-def begins_with_list(shown: ShownPrices, area: ProductArea) -> bool:
-    """Returns whether the first prices below the heading each come with a link, or a linked heading, of their own."""
-    return _has_links_at_prices(shown, area) or _has_linked_headings(shown, area)
+def is_list(shown: ShownPrices, *, heading: int, may_have_own_price: bool) -> bool:
+    """Returns whether cards follow the line `heading`. Unless `may_have_own_price`, other amounts may come first."""
+    cards = list(islice(_find_cards(shown, heading, may_have_own_price=may_have_own_price), COMPARED_CARDS))
+    return len(cards) >= LISTED_PRODUCTS and _are_alike([shown.lines[start:end] for start, end in pairwise(cards)])
 
 
-def has_only_listed_prices(shown: ShownPrices, area: ProductArea) -> bool:
-    """For a page without a product's name or price: returns whether it lists products, and does not recommend them."""
-    priced = _find_priced_lines(shown)
-    names, name, distance = set[str](), "", 0
-    for number, line in _list_lines_below(shown, area):
-        if not names and (_recommends(line) or (is_buy_button(line) and not name)):
-            return False
-        distance += 1
-        if line.pieces[0].looks & Looks.LINK and number not in priced:
-            name, distance = f"{name} {line.text}" if distance <= LINES_OF_CARD else line.text, 0
-        if number in priced and (line.looks(Looks.LINK) or (name and distance <= LINES_OF_CARD)):
-            names.add(name or line.text)
-            name = ""
-    return len(names) >= LISTED_PRODUCTS
+def _find_cards(shown: ShownPrices, heading: int, *, may_have_own_price: bool) -> Iterator[int]:
+    """Yields the line of each card's first price. Stops at what only a product's page has."""
+    priced = {price.line_number for price in shown.all if price.currencies and price.kind is AmountKind.PRICE}
+    link, has_card = None, False
+    for number, line in enumerate(shown.lines[heading:], heading):
+        if line.looks(_APART | Looks.TITLE):
+            continue
+        if _recommends(line) or (is_buy_button(line) and not has_card):
+            return
+        if line.pieces[0].looks & Looks.LINK and is_text(line.text):
+            link = number
+        if number not in priced or _is_filter(line):
+            continue
+        may_be_own = may_have_own_price and not has_card
+        if link is not None and number - link <= (LINES_TO_FIRST_PRICE if may_be_own else LINES_TO_PRICE):
+            link, has_card = None, True
+            yield number
+        elif may_be_own:
+            return
 
 
-def _has_links_at_prices(shown: ShownPrices, area: ProductArea) -> bool:
-    names = set()
-    for number in sorted(_find_priced_lines(shown) & area.lines.keys())[:LISTED_PRODUCTS]:
-        lines = [area.lines[near] for near in range(number - LINES_TO_LINK, number + 1) if near in area.lines]
-        names.add(" ".join(line.text for line in lines if line.looks(Looks.LINK)))
-    return len(names - {""}) == LISTED_PRODUCTS
+def _are_alike(cards: list[list[Line]]) -> bool:
+    """Other products begin further below a product's price than they are apart, or after a heading."""
+    lengths = [len(lines) for lines in cards]
+    have_heading = {any(line.looks(Looks.HEADING) and not line.looks(Looks.LINK) for line in lines) for lines in cards}
+    return len(have_heading) == 1 and max(lengths) <= 2 * min(lengths) + EXTRA_LINES
 
 
-def _has_linked_headings(shown: ShownPrices, area: ProductArea) -> bool:
-    """A product's own price comes before any linked heading, and recommendations have a plain heading above them."""
-    priced = _find_priced_lines(shown)
-    names, name = set[str](), ""
-    for number, line in _list_lines_below(shown, area):
-        if line.looks(Looks.HEADING) and line.looks(Looks.LINK):
-            name = line.text
-        elif number in priced and name:
-            names.add(name)
-        elif number in priced or _recommends(line) or (name and line.looks(Looks.HEADING)):
-            break
-    return len(names) >= LISTED_PRODUCTS
-
-
-def _find_priced_lines(shown: ShownPrices) -> set[int]:
-    return {price.line_number for price in shown.all if price.currencies and price.kind is AmountKind.PRICE}
-
-
-def _list_lines_below(shown: ShownPrices, area: ProductArea) -> list[tuple[int, Line]]:
-    """Returns the lines from the heading to the end of the page, or all if it has no heading."""
-    heading = min(area.lines, default=0)
-    return [(number, line) for number, line in enumerate(shown.lines) if number >= heading and not line.looks(_APART)]
+def _is_filter(line: Line) -> bool:
+    """Returns True for an option or a link such as “€10 to €20 (44)”."""
+    return line.looks(Looks.CHOICE | Looks.BUTTON) or _NUMBER_OF_RESULTS.search(line.text) is not None
 
 
 def _recommends(line: Line) -> bool:
-    is_label = not line.looks(Looks.LINK | Looks.CHOICE | Looks.BUTTON)  # a list may be sorted by “Recommended”
-    return is_label and shop_words.OTHER_PRODUCTS.search(fold(line.text)) is not None
+    """A list may be sorted by “Recommended”, and may recommend a wine in a sentence."""
+    return line.looks(Looks.HEADING) and shop_words.OTHER_PRODUCTS.search(fold(line.text)) is not None

@@ -17,7 +17,7 @@ from pricing import labels
 from pricing.constants import LARGEST_NATIVE_PRICE
 from pricing.following.product_pages.document import attribute, clean_text, words_of
 from pricing.following.product_pages.lines import ADD_TO_CART, Looks
-from pricing.following.product_pages.lists import begins_with_list, has_only_listed_prices
+from pricing.following.product_pages.lists import is_list
 from pricing.following.product_pages.marked_up import is_only_list_price
 from pricing.following.product_pages.places import find_place
 from pricing.following.product_pages.product import AmountPlace, PageProduct
@@ -95,14 +95,14 @@ def find_refusal(
     shop_names: Collection[str],
 ) -> str:
     """Returns why none of the amounts can be watched, or ""."""
-    has_product = product.is_marked_up or any(amount.place.has_id for amount in amounts)
-    if not has_product:
-        is_named_after_shop = words_of(product.name) in map(words_of, shop_names)
-        may_be_list = is_named_after_shop or not (amounts or says_sold_out(shown, area))
-        if begins_with_list(shown, area) or (may_be_list and has_only_listed_prices(shown, area)):
-            return labels.SEVERAL_PRODUCTS
-        if len(other_products) > 1 and not amounts:
-            return labels.SEVERAL_PRODUCTS
+    has_id = any(amount.place.has_id for amount in amounts)
+    has_product = product.is_marked_up or has_id
+    may_have_own_price = bool(amounts) and words_of(product.name) not in map(words_of, shop_names)
+    has_cards = is_list(shown, heading=min(area.lines, default=0), may_have_own_price=may_have_own_price)
+    if has_cards and not has_id:  # some shops mark up a category as a product
+        return labels.SEVERAL_PRODUCTS
+    if len(other_products) > 1 and not (has_product or amounts):
+        return labels.SEVERAL_PRODUCTS
     if amounts:
         return "" if any(amount.place.role == "price" for amount in amounts) else labels.ONLY_RANGE
     if says_sold_out(shown, area):

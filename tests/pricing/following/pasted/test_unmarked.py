@@ -121,6 +121,8 @@ SHOP_AS_HEADING = tags(site_name="Quay Wines") + "<title>Red wines | Quay Wines<
         page(heading="Rotwein", body=cards("h3")),
         page(heading="Rotwein", body=cards("p", "product-card")),
         page(heading="Rotwein", body="".join(f'<p><a href="/{n}">Cuvée {n} €{n}0.00</a>' for n in "234")),
+        page(heading="Rotwein", body="<p><label>€5 - €10</label>" + "<p>Filter" * 200 + cards("p")),
+        page(heading="Rotwein", head=tags(type="product", title="Rotwein"), body=cards("p")),
         "<title>Search</title>" + cards("p"),
     ],
 )
