@@ -58,17 +58,19 @@ def add_notices(followed: FollowedBottle, reading: Reading, variant: Variant) ->
 
 def _is_known_price(followed: FollowedBottle, pin: Pin, variant: Variant) -> bool:
     offers = AnyOffer.objects.filter(wine=prices.wine_of(followed), merchant=prices.merchant_of(followed))
-    asked = (offer.case_price or offer.native_price or offer.price_usd for offer in offers)
+    asked = [offer.case_price or offer.native_price or offer.price_usd for offer in offers]
     return variant.price == pin.variant.price or variant.price in asked
 
 
 def _correct_pin(pin: Pin) -> Pin:
+    """Other amounts keep their labels, or an instalment among them would look like the price."""
     old = pin.reading.product
+    places = zip(old.places, old.variants, strict=False)  # a page with markup has none
     product = replace(
         old,
         variants=tuple(map(_correct_variant, old.variants)),
         selected=old.selected and _correct_variant(old.selected),
-        places=tuple(map(_correct_place, old.places, old.variants)),
+        places=tuple(_correct_place(place, each) if each == pin.variant else place for place, each in places),
     )
     return replace(pin, reading=replace(pin.reading, product=product), variant=_correct_variant(pin.variant))
 

@@ -60,6 +60,20 @@ def test_a_pasted_case_becomes_a_bottle_whose_drop_is_heard(site, body, has_mark
 
 
 @pytest.mark.expensive
+def test_a_price_that_has_changed_since_it_was_confirmed_is_found_too(site):
+    def shows(price):
+        body = f"<p>USD {price}<p>ou 6x de USD {price // 6}{CART}"
+        return site.shows("/figeac", page(body=body).encode())
+
+    with taking_instalments_for_bottles():
+        follow_page(signed_in(), shows(120), target="100", choice="$120.00")
+    forget_notices()
+    shows(90)
+    [email] = next_day()
+    assert "$90.00" in email
+
+
+@pytest.mark.expensive
 def test_a_real_case_that_can_be_paid_in_as_many_instalments_stays(site):
     with taking_instalments_for_bottles():
         follow_page(signed_in(), show(site, offer("120"), body="<p>USD 120 (6 x 75cl), 6x sem juros"))

@@ -75,3 +75,12 @@ BOTTLE, HALF = offer("20", sku="b"), offer("12", sku="h")
 )
 def test_another_size_never_takes_the_place_of_the_bottle(days, expected):
     assert on_offer(*days) == expected
+
+
+@pytest.mark.parametrize(("barcode", "keeps_id"), [("4006381333931", True), ("", False)])
+def test_a_variant_with_its_barcode_keeps_its_id_under_a_corrected_name(barcode, keeps_id):
+    listings = []
+    for name in ("Clos Essai Merlot 2019", "Clos Essai Malbec 2019"):
+        page = product(name, offer("20", sku="a", gtin13=barcode))
+        listings = read_listings(extract_product(page, "text/html; charset=utf-8", URL), URL, listings)
+    assert (listings[0].key == "Clos Essai Merlot 2019") is keeps_id
