@@ -84,11 +84,12 @@ def _find_phrases(text: str) -> list[re.Match[str]]:
 
 
 def _multiplies_bottles(phrase: re.Match[str]) -> bool:
-    """Returns True for “6 x 75cl” and “carton x6 TTC”."""
+    """Returns True for “6 x 75cl” and “carton x6 TTC”, but not for “75cl 3x sans frais”."""
     if not phrase["times"]:
         return False
     before, behind = phrase.string[: phrase.start("times")].split(), phrase.string[phrase.end("times") :].split()
-    return _names_bottles(" ".join(behind[:2])) or _names_bottles(" ".join(before[-1:]))
+    beside = [*before[-1:], *behind[:2]] if phrase["times"].startswith("x") else behind[:2]
+    return _names_bottles(" ".join(beside))
 
 
 def _find_extent(phrase: re.Match[str]) -> Span:

@@ -105,8 +105,13 @@ def _is_former_of(higher: ShownPrice, price: ShownPrice, area: ProductArea) -> b
     if (split_terms(higher.caption)[0].tax and not tax) or _is_end_of_range(price, area):
         return False
     if higher.line_number == price.line_number:
-        return True
+        return not _names_other_price(_words_behind(higher))  # “€48 half bottle €24 incl. VAT”
     return higher.line_number < price.line_number and not _names_other_price(_line_above(price, area))
+
+
+def _words_behind(price: ShownPrice) -> str:
+    start = next((each.start() for each in NUMBER.finditer(price.caption) if amount_of(each) == price.amount), 0)
+    return without_amount(price.caption[start:], price.amount)
 
 
 def _names_other_price(words: str) -> bool:

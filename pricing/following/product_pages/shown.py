@@ -23,7 +23,7 @@ LABEL_LENGTH = 30  # characters before an amount that can say what it is
 AMOUNTS_TO_TOTAL = 3  # from an instalment back to the price
 _MEASURE = re.compile(r"\s*(?:%|°|[cm]?l\b|lit|vol\b)", re.IGNORECASE)
 _NEXT_PART = re.compile(r"[(|·•;]|(?<=\))|,\s|\s[-–—/]\s|\b(?:or|oder|ou|soit)\b")
-_NOW_AT_END = re.compile(rf"\b(?:{shop_words.NOW})\b\W*(?:[A-Z]{{1,3}}\W*)?$", re.IGNORECASE)
+_ONLY_NOW = re.compile(rf"\W*?\b({shop_words.NOW})\b\W*(?:[A-Z]{{1,3}}\W*)?", re.IGNORECASE)  # between two amounts
 _SIGN_AT_START = re.compile(r"\s*(?:[$€£]|[A-Z]{3}\b|kr\b\.?|zł|Kč)")
 _SIGN_AT_END = re.compile(r"(?:(?:\b[A-Z]{1,2})?[$]|[€£]|\b[A-Z]{3}|\bkr\.?)\s*$")
 _CLAUSE = re.compile(r"(?=[(|·•;]|,\s|\s[-–—]\s|\smax)")
@@ -160,8 +160,8 @@ def _find_cut(numbers: list[re.Match[str]], at: int) -> int:
     text, start, end = numbers[at].string, numbers[at].end(), numbers[at + 1].start()
     if separators := list(_NEXT_PART.finditer(text, start, end)):
         return separators[-1].start()
-    if now := _NOW_AT_END.search(text, start, end):
-        return now.start()
+    if now := _ONLY_NOW.fullmatch(text, start, end):
+        return now.start(1)
     last_sign = _SIGN_AT_START.match(text, numbers[-1].end())
     if last_sign and (sign := _SIGN_AT_START.match(text, start)):
         start = sign.end()

@@ -18,6 +18,7 @@ OTHER_COUNTS = [
     *("Betaal in 3 keer met in3", "Delbetala från 11 €/mån", "eller 4 rater à 30,00 €", "tai 12 erää, 10,00 €/kk"),
     *("lub 3 raty po 40,00 €", "6 taksit 20,00 €", "Earn 12 points with this purchase", "+ 6 Club points"),
     *("Sammeln Sie 12 Treuepunkte", "Gagnez 12 points de fidélité", "2x Punkte", "4 reviews", "Optjen 24 bonuspoint"),
+    *("la bouteille 3x sans frais", "750ml 6x sem juros"),
     *("à partir de 40,00 € en 3 fois", "€21,50 em 6x", "Split into 4 payments", "Earn 3x points with your Club card"),
 ]
 LAYOUTS = ("<p>€120.00 <span>{}</span>", "<p>€120.00<p>{}", "<p><del>€150.00</del> €120.00 {}")

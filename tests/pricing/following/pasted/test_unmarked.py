@@ -154,6 +154,10 @@ def test_only_the_likeliest_amount_and_those_with_a_label_can_be_watched():
         (SALE, 43, SALE.replace("43", "41"), 41),
         ("<p>Bottle €48<p>Magnum €99", 99, "<p>Magnum €89<p>Bottle €48", 89),
         ("<p>€48.00", 48, "<p>€48.00<p>Members: €39.00", 48),
+        ("<p>€48.00", 48, "<p>€48.00 small bottle €24.00 incl. VAT", 48),
+        ("<p>€48.00", 48, "<p>48,00 € 24,00 € inkl. MwSt.", 24),
+        ("<p>€48.00", 48, "<p>€48.00 Members now €39.00", 48),
+        ("<p>€48.00", 48, "<p>€48.00 vanaf 6 flessen voor €39.00", 48),
         ("<p>€48.00", 48, "<p><label>Once €48.00</label><p><label>€39.00</label><p>-19%", 48),
         ("<p>€48.00", 48, "<p>€48.00 €24.00", 24),
         # Another amount takes its place.
