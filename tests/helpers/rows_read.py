@@ -33,9 +33,15 @@ def analyze(tables: Iterable[str]) -> None:
 
 def believe_empty(tables: Iterable[str]) -> None:
     """Gives tables the statistics of a vacuum that has found pages without rows. The planner then expects one row."""
+    believe(tables, rows_per_page=0)
+
+
+def believe(tables: Iterable[str], *, rows_per_page: int) -> None:
+    """The planner multiplies this number by the pages that a table has now."""
     with connection.cursor() as cursor:
         cursor.execute(
-            f"UPDATE pg_class SET reltuples = 0, relpages = 1 WHERE oid IN ({WITH_INDEXES})", {"tables": list(tables)}
+            f"UPDATE pg_class SET reltuples = %(rows)s, relpages = 1 WHERE oid IN ({WITH_INDEXES})",
+            {"tables": list(tables), "rows": rows_per_page},
         )
 
 

@@ -53,6 +53,11 @@ def fill_and_analyze(*, believed_empty=()):
     rows_read.believe_empty(believed_empty)
 
 
+def fill_overrated():
+    fill_and_analyze()
+    rows_read.believe(TABLES, rows_per_page=10_000)
+
+
 IN_CI = {
     "of empty tables": fill_unseen,
     "of other rows, and then of none": partial(fill_after_analysis, believed_empty=TABLES),
@@ -60,6 +65,7 @@ IN_CI = {
 FURTHER = {
     "of a few other rows": fill_after_analysis,
     "true": fill_and_analyze,
+    "of far more rows": fill_overrated,
     **{f"true but for {table}": partial(fill_and_analyze, believed_empty=[table]) for table in TABLES},
 }
 STATISTICS = [
