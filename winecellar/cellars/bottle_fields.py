@@ -12,6 +12,7 @@ from typing import Annotated, NamedTuple, get_type_hints
 
 MAX_NOTE_LENGTH = 10_000
 MAX_RATING = 100
+NO_WINE = "none"  # as the `chosen_wine` of bottles whose owner has removed their match
 AUTHORS_FIELDS = ("rating", "note")  # in a shared cellar, only the member who wrote them can change them
 
 
@@ -104,6 +105,8 @@ class BottleDetails(NamedTuple):
     imported_value_on: Annotated[date | None, BottleField(header="Market value on", kind="valued_on")] = None
     is_spirit: Annotated[bool, BottleField()] = False  # files say so in the column of the colour
     rated_at: Annotated[datetime | None, BottleField(header="Rated at")] = None
+    # The ID of a wine that the owner has chosen in any vintage, or NO_WINE.
+    chosen_wine: Annotated[str, BottleField(header="Chosen wine", max_length=40, is_stored=False)] = ""
 
 
 def _list_fields() -> Iterator[BottleField]:

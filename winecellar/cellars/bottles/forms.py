@@ -235,11 +235,14 @@ class BottleForm(forms.Form):
         return bool(self.stored_rating) and self.data.get("rating") == ""
 
     def main_fields(self) -> list[forms.BoundField]:
-        return [self[name] for name in MAIN_FIELDS]
+        """Includes a producer that is filled in: it is part of the name, so it must not stay behind unseen."""
+        name, *others = (self[name] for name in MAIN_FIELDS)
+        return [name, self["producer"], *others] if self.initial.get("producer") else [name, *others]
 
     def other_fields(self) -> list[forms.BoundField]:
         """Returns the fields that the page shows on request."""
-        return [field for field in self if field.name not in MAIN_FIELDS]
+        main_fields = self.main_fields()
+        return [field for field in self if field not in main_fields]
 
     def has_other_errors(self) -> bool:
         return any(field.errors for field in self.other_fields())

@@ -1,4 +1,4 @@
-"""Changes cellars and bottles for those who use them. my_wines/services.py extends a change to all of a wine's rows.
+"""Changes cellars and bottles for those who use them. my_wines/services.py extends a change to the rows of one name.
 
 Each function is one transaction that locks the row it changes, so that two requests cannot consume the same bottle.
 Bottles of other cellars raise DoesNotExist. In a shared cellar, only its author changes a rating or note.
@@ -6,6 +6,7 @@ Bottles of other cellars raise DoesNotExist. In a shared cellar, only its author
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Mapping
 from datetime import date, datetime
 from typing import Any
@@ -29,6 +30,8 @@ from winecellar.cellars.matching.questions import select_asked
 from winecellar.cellars.models import Bottle, BottlePhoto, Cellar, Consumption
 from winecellar.cellars.user_cellars import select_cellar
 from winecellar.templatetags.cellar import bottle_count
+
+ROWS_PER_UPDATE = 500
 
 
 class CellarRefusedError(Exception):
@@ -139,14 +142,16 @@ def update_bottles(
         if _changes_note(bottle, details):
             check_author(cellar, bottle)
             author_id = cellar.author_id
-        return _change(bottle, now, quantity=quantity, author_id=author_id, **details)
+        _change({bottle: {"quantity": quantity, "author_id": author_id, **details}}, now)
+        bottle.refresh_from_db()
+        return bottle
 
 
 def correct_bottles(*, cellar: Cellar, corrections: Mapping[int, Mapping[str, Any]], now: datetime) -> None:
     """Changes details of several rows, which are given by their IDs."""
     with transaction.atomic():
-        for bottle in _lock_rows(cellar.bottles.filter(pk__in=corrections)):
-            _change(bottle, now, **corrections[bottle.pk])
+        bottles = _lock_rows(cellar.bottles.filter(pk__in=corrections).prefetch_related("wine"))
+        _change({bottle: corrections[bottle.pk] for bottle in bottles}, now)
 
 
 def consume_bottles(
@@ -274,8 +279,18 @@ def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetim
     """Links bottles to a wine or its family, as `add_bottles` does, or to none. Only their owner changes that again."""
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
-        _choose_wine(bottle, wine, now, any_vintage=any_vintage)
+        _save(bottle, now, **_choose_wine(bottle, wine, any_vintage=any_vintage))
         return _match(bottle)
+
+
+def link_rows(
+    *, cellar: Cellar, bottle_ids: Collection[int], wine: Wine | None, now: datetime, any_vintage: bool
+) -> None:
+    """Does the same for several rows."""
+    with transaction.atomic():
+        bottles = _lock_rows(cellar.bottles.filter(pk__in=bottle_ids))
+        _save_rows({bottle: _choose_wine(bottle, wine, any_vintage=any_vintage) for bottle in bottles}, now)
+        match_changed_bottles([bottle.pk for bottle in bottles])
 
 
 def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, now: datetime) -> bool:
@@ -284,10 +299,10 @@ def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, 
         label = read_label(cellar.bottles.get(pk=bottle_id))
         asked = select_asked(cellar).filter(guess=wine, **label._asdict())
         bottles = _lock_rows(asked)
-        for bottle in bottles:
-            if is_right:
-                _choose_wine(bottle, wine, now)
-            else:
+        if is_right:
+            _save_rows({bottle: _choose_wine(bottle, wine) for bottle in bottles}, now)
+        else:
+            for bottle in bottles:
                 _decline_wine(bottle, wine, now)
         match_changed_bottles([bottle.pk for bottle in bottles])
         return bool(bottles)
@@ -330,11 +345,11 @@ def _lock_entry(cellar: Cellar, entry_id: int) -> tuple[Bottle, Consumption]:
     return bottle, entries.select_for_update(of=("self",)).get()
 
 
-def _choose_wine(bottle: Bottle, wine: Wine | None, now: datetime, *, any_vintage: bool = False) -> None:
-    """The owner has thereby declined the wine that the bottle had, and the one that we asked about."""
+def _choose_wine(bottle: Bottle, wine: Wine | None, *, any_vintage: bool = False) -> dict[str, Any]:
+    """Returns the fields for a choice, which declines the wine that the bottle had, and the one that we asked about."""
     declined = {*bottle.declined_wines, bottle.wine_id, bottle.guess_id} - {wine.pk if wine else None}
     link = _make_link(bottle, wine, any_vintage=any_vintage)
-    _save(bottle, now, wants_wine=wine is not None, declined_wines=sorted(filter(None, declined)), **link)
+    return {"wants_wine": wine is not None, "declined_wines": sorted(filter(None, declined)), **link}
 
 
 def _decline_wine(bottle: Bottle, wine: Wine, now: datetime) -> None:
@@ -357,17 +372,22 @@ def _make_link(bottle: Bottle, wine: Wine | None, *, any_vintage: bool = False) 
     return unlinked | {"wine": wine, "linked_by": MatchedBy.PERSON.value}
 
 
-def _change(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
-    """Saves fields, and matches the bottle again if they describe its wine."""
-    label, grapes = read_label(bottle), bottle.grapes
-    _save(bottle, now, **fields)
-    if read_label(bottle) == label and bottle.grapes == grapes:
-        return bottle
+def _change(changes: Mapping[Bottle, Mapping[str, Any]], now: datetime) -> None:
+    """Saves fields of locked rows, and matches those again whose description of the wine has changed."""
+    descriptions = {bottle: (read_label(bottle), bottle.grapes) for bottle in changes}
+    _save_rows(changes, now)
+    described = [bottle for bottle in changes if (read_label(bottle), bottle.grapes) != descriptions[bottle]]
+    _save_rows({bottle: link for bottle in described if (link := _loosen_link(bottle))}, now)
+    match_changed_bottles([bottle.pk for bottle in described])
+
+
+def _loosen_link(bottle: Bottle) -> dict[str, Any]:
+    """Returns the fields that let matching look again for bottles whose description has changed."""
     if bottle.linked_by == MatchedBy.NAME:  # by the name that it had
-        _save(bottle, now, wine=None, linked_by="", wants_wine=True)
-    elif bottle.wine and is_other_vintage(bottle, bottle.wine):
-        _save(bottle, now, wants_wine=True, **_make_link(bottle, bottle.wine))
-    return _match(bottle)
+        return {"wine": None, "linked_by": "", "wants_wine": True}
+    if bottle.wine and is_other_vintage(bottle, bottle.wine):
+        return {"wants_wine": True, **_make_link(bottle, bottle.wine)}
+    return {}
 
 
 def _match(bottle: Bottle) -> Bottle:
@@ -383,7 +403,24 @@ def _changes_note(row: Bottle | Consumption, fields: Mapping[str, Any]) -> bool:
 
 
 def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
-    """Changes fields, and remembers their first values, so that importing the same file again leaves them alone."""
+    bottle.save(update_fields=_set(bottle, fields, now))
+    return bottle
+
+
+def _save_rows(changes: Mapping[Bottle, Mapping[str, Any]], now: datetime) -> None:
+    """Saves locked rows together if they change the same fields."""
+    by_fields: defaultdict[tuple[str, ...], list[Bottle]] = defaultdict(list)
+    for bottle, fields in changes.items():
+        by_fields[_set(bottle, fields, now)].append(bottle)
+    for names, bottles in by_fields.items():
+        Bottle.objects.bulk_update(bottles, names, batch_size=ROWS_PER_UPDATE)
+
+
+def _set(bottle: Bottle, fields: Mapping[str, Any], now: datetime) -> tuple[str, ...]:
+    """Changes fields, and remembers their first values, so that importing the same file again leaves them alone.
+
+    Returns the fields to save.
+    """
     if bottle.changed_at is None:
         bottle.file_values = {}
     for name, value in fields.items():
@@ -391,8 +428,7 @@ def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
             bottle.file_values.setdefault(name, getattr(bottle, name))
         setattr(bottle, name, value)
     bottle.changed_at = now
-    bottle.save(update_fields=[*fields, "file_values", "changed_at"])
-    return bottle
+    return (*fields, "file_values", "changed_at")
 
 
 def _check_quantity(bottle: Bottle, quantity: int) -> None:

@@ -60,10 +60,14 @@ def _identify(name: str, producer: str, *others: Any) -> BottleIdentity:
 
 def find_wines_by_id(bottles: Collection[BottleIdentity]) -> dict[BottleIdentity, Match]:
     """Finds the wines of one of our own files by their id: 1 query."""
-    wine_ids = {bottle.wine_id for bottle in bottles if bottle.wine_id}
-    wines = Wine.objects.filter(pk__in=wine_ids).exclude(visibility=Wine.Visibility.PRIVATE)
-    existing = set(wines.values_list("pk", flat=True))
+    existing = keep_known_ids({bottle.wine_id for bottle in bottles if bottle.wine_id})
     return {bottle: Match(bottle.wine_id, MatchedBy.WINE_ID) for bottle in bottles if bottle.wine_id in existing}
+
+
+def keep_known_ids(wine_ids: Collection[str]) -> set[str]:
+    """Leaves out the wines of other sites, and private ones: 1 query."""
+    wines = Wine.objects.filter(pk__in=wine_ids).exclude(visibility=Wine.Visibility.PRIVATE)
+    return set(wines.values_list("pk", flat=True))
 
 
 @dataclass(frozen=True, slots=True)

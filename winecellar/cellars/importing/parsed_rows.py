@@ -60,6 +60,11 @@ class Lot:
     entries: list[ConsumptionDetails] = field(default_factory=list)
     is_exported: bool = field(default=False, compare=False)
 
+    @property
+    def chosen_wine(self) -> str:
+        """Returns what its owner has chosen for an exported row. A row without keys may be a copy of another."""
+        return self.details.chosen_wine if self.is_exported and self.keys else ""
+
 
 @dataclass(frozen=True, slots=True)
 class Consumed:

@@ -4,19 +4,26 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from django.db.models import F, Q, QuerySet, TextField, Value
+from django.db.models import Case, F, Q, QuerySet, TextField, Value, When
 from django.db.models.expressions import Combinable
 from django.db.models.functions import Coalesce
 
 from pricing.models import Wine
-from winecellar.cellars.bottle_fields import FIELDS
+from winecellar.cellars.bottle_fields import FIELDS, NO_WINE
 from winecellar.cellars.bottle_names import name_with_vintage
 from winecellar.cellars.models import Cellar, Import
 
 
 def select_details() -> list[Combinable]:
     """Returns what `values_list` needs to read a Bottle as BottleDetails."""
-    unstored = {"gtin": Value(""), "wine_id": Coalesce("wine_id", Value(""), output_field=TextField())}
+    chosen_wine = Case(
+        When(wine=None, wants_wine=False, then=Value(NO_WINE)),
+        When(relative__isnull=False, doubts_relative=False, then="relative_id"),
+        default=Value(""),
+        output_field=TextField(),
+    )
+    wine_id = Coalesce("wine_id", Value(""), output_field=TextField())
+    unstored = {"gtin": Value(""), "wine_id": wine_id, "chosen_wine": chosen_wine}
     return [F(field.name) if field.is_stored else unstored[field.name] for field in FIELDS.values()]
 
 

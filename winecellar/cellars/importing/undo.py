@@ -10,11 +10,11 @@ from django.db import transaction
 from winecellar.cellars.importing.apply.changed_bottles import list_changed_rows
 from winecellar.cellars.importing.apply.notes import keeping_notes, undo_notes
 from winecellar.cellars.importing.apply.refreshes import replace_values
+from winecellar.cellars.importing.apply.renames import following_renames
 from winecellar.cellars.importing.compare.refreshes import Refresh
 from winecellar.cellars.importing.selectors import select_imports
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
-from winecellar.cellars.my_wines.services import following_renames
 
 
 def undo_import(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:

@@ -8,8 +8,9 @@ Such a wine is not stored. It is gathered from the cached facts of its rows (mat
    `cellar_names.py` takes steps 2 and 3.
 4. `selectors.py` reads a wine's bottles and notes. `site_search.py` hands them to the search at the top of each page.
 
-Each row has its own copy of the wine's facts. `shared_facts.py` says which rows share which, `services.py` keeps them
-in agreement, and `purchases.py` does so for many new rows. `wine_alerts.py` lets wishes follow a new name.
+Each row has its own copy of the wine's facts. An edit reaches only rows of the same name (`namesakes.py`), and
+`shared_facts.py` says which of them share which fact. `services.py` keeps them in agreement, `purchases.py` does so for
+many new rows, and `edit_labels.py` tells the user. `wine_alerts.py` lets wishes follow a new name.
 
 The address of a wine's page names any of its bottles or notes.
 """

@@ -14,7 +14,16 @@ from winecellar.cellars.matching.candidates import BottleLabel
 from winecellar.cellars.matching.fact_rules import make_name_tag
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.my_wines import own_rows
-from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, Row, group_names, split_families
+from winecellar.cellars.my_wines.own_names import (
+    BOTTLE,
+    NOTE,
+    FamilyKey,
+    OwnName,
+    Row,
+    group_names,
+    is_same_name,
+    split_families,
+)
 
 
 @dataclass(frozen=True, eq=False)
@@ -46,12 +55,19 @@ class MyWine:
     @property
     def label(self) -> BottleLabel:
         """Returns what the anchor says about the wine."""
-        kind, pk = self.anchor
-        return next(name.label for name in self.names if name.has_row(kind, pk))
+        return self.label_of(self.anchor)
 
     @property
     def title(self) -> str:
         return with_producer(self.label.name, self.label.producer)
+
+    def label_of(self, row: Row) -> BottleLabel:
+        return next(name.label for name in self.names if name.has_row(*row))
+
+    def named_like(self, row: Row) -> MyWine:
+        """Returns the part of the wine that has the same name as one of its rows."""
+        label = self.label_of(row)
+        return replace(self, names=[name for name in self.names if is_same_name(name.label, label)])
 
 
 class OwnedWines(NamedTuple):

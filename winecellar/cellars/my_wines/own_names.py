@@ -5,14 +5,31 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
+from typing import Protocol
 from uuid import UUID
 
 from winecellar.cellars.matching.candidates import BottleLabel
+from winecellar.cellars.matching.fact_rules import make_name_tag
 
 FamilyKey = UUID | str  # a `family_id`, or the ID of a wine that has none
 BOTTLE, NOTE = "bottle", "note"  # the kinds of rows by which an address names a wine
 Row = tuple[str, int]  # BOTTLE or NOTE, and the row's ID
 COLOURS = {"red", "white", "rose"}  # the others are styles: a white wine may also be called sparkling
+
+
+class Named(Protocol):
+    """A bottle, a note, a label or a wine of the catalogue."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def producer(self) -> str: ...
+    @property
+    def colour(self) -> str: ...
+    @property
+    def country(self) -> str: ...
+    @property
+    def region(self) -> str: ...
 
 
 @dataclass(eq=False)
@@ -35,6 +52,19 @@ class OwnName:
     @property
     def colour(self) -> str:
         return self.label.colour if self.label.colour in COLOURS else ""
+
+
+def is_same_name(one: Named, other: Named) -> bool:
+    """Returns whether two have the same words in name and producer, and no different colours."""
+    return has_same_words(one, other) and not is_other_colour(one.colour, other.colour)
+
+
+def has_same_words(one: Named, other: Named) -> bool:
+    return make_name_tag(one.name, one.producer) == make_name_tag(other.name, other.producer)
+
+
+def is_other_colour(colour: str, other: str) -> bool:
+    return len({colour, other} & COLOURS) == 2
 
 
 def split_families(families: Collection[FamilyKey]) -> tuple[list[UUID], list[str]]:

@@ -1,4 +1,4 @@
-"""Gathers rows of bottles by their wine, and gives new ones the match that their owner has chosen before.
+"""Gathers rows of bottles by their name, and gives new ones the match that their owner has chosen before.
 
 It reads names instead of cached facts, which a large import has no time to work out.
 """
@@ -6,7 +6,7 @@ It reads names instead of cached facts, which a large import has no time to work
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from typing import Any
 
 from django.db.models import F, Q, QuerySet
@@ -17,7 +17,7 @@ from pricing.names.listed import MatchedBy
 from winecellar.cellars.matching.candidates import BottleLabel
 from winecellar.cellars.matching.fact_rules import make_name_tag
 from winecellar.cellars.models import Bottle, Cellar
-from winecellar.cellars.my_wines.own_names import COLOURS, OwnName, group_names
+from winecellar.cellars.my_wines.own_names import OwnName, group_names, is_other_colour
 from winecellar.cellars.my_wines.shared_facts import OF_VINTAGE
 
 NAMING = ("name", "producer", "colour", "vintage", "non_vintage", "size_ml")
@@ -29,7 +29,7 @@ ROWS_PER_UPDATE = 500
 
 
 def group_by_wine(bottles: QuerySet[Bottle]) -> list[list[Bottle]]:
-    """Returns the rows of each wine that has several, with only their names, quantities, windows and values."""
+    """Returns the rows of each name of a wine that has several, with only their names, counts, windows and values."""
     fields = [field for fact in OF_VINTAGE for field in fact.fields]
     rows = bottles.only("cellar", "wine", "quantity", "on_order", *NAMING, *fields)
     by_name: defaultdict[tuple[str, str, str, Any], list[Bottle]] = defaultdict(list)
@@ -39,8 +39,12 @@ def group_by_wine(bottles: QuerySet[Bottle]) -> list[list[Bottle]]:
     for (name, producer, colour, family), named in by_name.items():
         label = BottleLabel(name, producer, None, False, BOTTLE_ML, colour, "", "")
         rows_of[OwnName(label, make_name_tag(name, producer), family, (named[0].pk,))] = named
-    wines = ([row for name in names for row in rows_of[name]] for names in group_names(rows_of).values())
-    return [wine for wine in wines if len(wine) > 1]
+    namesakes: defaultdict[Hashable, list[Bottle]] = defaultdict(list)
+    for key, names in group_names(rows_of).items():
+        has_one_colour = len({own.colour for own in names} - {""}) < 2
+        for own in names:
+            namesakes[key, own.tag, has_one_colour or own.colour] += rows_of[own]
+    return [named for named in namesakes.values() if len(named) > 1]
 
 
 def take_over_matches(cellar: Cellar, new: QuerySet[Bottle]) -> None:
@@ -69,7 +73,7 @@ def is_same_bottling(row: Bottle, other: Bottle) -> bool:
 
 def _choose_source(row: Bottle, namesakes: Iterable[Bottle]) -> Bottle | None:
     """Returns the latest of the same vintage and size, or else of any."""
-    sources = [other for other in namesakes if len({row.colour, other.colour} & COLOURS) < 2]
+    sources = [other for other in namesakes if not is_other_colour(row.colour, other.colour)]
     if row.relative:  # its owner has just chosen this wine, so only its bottling is open
         sources = [other for other in sources if other.wine and other.wine.family_id == row.relative.family_id]
         sources = [other for other in sources if is_same_bottling(row, other)]

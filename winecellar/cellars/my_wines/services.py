@@ -1,58 +1,51 @@
-"""Changes one purchase of a wine, and makes the wine's other purchases, its notes and its wishes agree with it.
+"""Changes one purchase of a wine, and makes the purchases, notes and wishes with the same name agree with it.
 
-Each function is one transaction. It locks the cellar and then the wine's rows, so that two members can correct one wine
-at the same time. shared_facts.py says which rows share what.
+Each function is one transaction. It locks the cellar and then these rows, so that two members can correct one wine at
+the same time. It returns what it has changed, for the page to say. namesakes.py and shared_facts.py have the rules.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import datetime
 from decimal import Decimal
-from typing import Any, NamedTuple
+from typing import Any
 
 from django.db import transaction
 
 from pricing.models import Wine
 from winecellar.cellars.bottles import services as rows
-from winecellar.cellars.matching.candidates import read_label
-from winecellar.cellars.matching.fact_rules import make_name_tag
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines import shared_facts
-from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine, family_key
-from winecellar.cellars.my_wines.own_names import BOTTLE
-from winecellar.cellars.my_wines.purchases import is_same_bottling, take_over_matches
-from winecellar.cellars.my_wines.shared_facts import DESCRIPTION, EDITED, ESTIMATE, NAME, OF_VINTAGE, WINDOW, SharedFact
+from winecellar.cellars.my_wines.cellar_names import family_key
+from winecellar.cellars.my_wines.namesakes import EditOutcome, Namesakes, find_namesakes
+from winecellar.cellars.my_wines.own_names import has_same_words
+from winecellar.cellars.my_wines.purchases import CHOSEN_BY_OWNER, is_same_bottling, take_over_matches
+from winecellar.cellars.my_wines.shared_facts import ESTIMATE, NAME, OF_NOTES, WINDOW, Copy, SharedFact
 from winecellar.cellars.my_wines.wine_alerts import rename_wishes
-from winecellar.cellars.note_fields import WINE_FIELDS
 
 
-class LockedWine(NamedTuple):
-    """A wine as it was before the change, with the row that is changed and its other rows."""
+def join_purchase(*, cellar: Cellar, bottle_id: int, details: Mapping[str, Any], now: datetime) -> EditOutcome:
+    """Gives bottles that were just added what is known under their name. Call it in the transaction that adds them.
 
-    wine: MyWine
-    bottle: Bottle
-    others: list[Bottle]
-
-
-def join_purchase(*, cellar: Cellar, bottle_id: int, details: Mapping[str, Any], now: datetime) -> Bottle:
-    """Gives bottles that were just added what is known of their wine. Call it in the transaction that adds them.
-
-    A window or estimate in `details`, which the owner has entered for them, goes to the wine's other rows.
+    A window or estimate in `details`, which the owner has entered for them, goes to the other rows that share it.
     """
-    take_over_matches(cellar, cellar.bottles.filter(pk=bottle_id))
+    new = cellar.bottles.filter(pk=bottle_id)
+    is_chosen = new.filter(CHOSEN_BY_OWNER).exists()
+    take_over_matches(cellar, new)
     match_changed_bottles([bottle_id])
-    with _lock_wine(cellar, bottle_id) as (_, bottle, others):
+    if is_chosen:
+        _replace_shops_name(cellar, bottle_id)
+    with _lock(cellar, bottle_id) as namesakes:
+        bottle, others = namesakes.bottle, namesakes.others
         entered = [fact for fact in (WINDOW, ESTIMATE) if any(map(details.get, fact.fields))]
-        _correct_rows(cellar, bottle, entered, others, now)
-        taken = _take_name(bottle, others)
-        for fact in (*DESCRIPTION, *OF_VINTAGE):
-            for copy in shared_facts.fill_gaps(fact, [*others, bottle]):
-                taken |= copy.values if copy.row is bottle else {}
-        Bottle.objects.filter(pk=bottle_id).update(**taken)
-    return Bottle.objects.get(pk=bottle_id)
+        copies = shared_facts.list_corrections(bottle, entered, others)
+        _write(cellar, copies, now)
+        taken = shared_facts.complete_new(bottle, others)
+        new.update(**taken)
+    return EditOutcome(new.get(), copies, taken=Copy(bottle, taken))
 
 
 def edit_purchase(
@@ -63,106 +56,113 @@ def edit_purchase(
     details: Mapping[str, Any],
     now: datetime,
     seen_version: str | None = None,
-) -> Bottle:
-    """Changes a row as `update_bottles` does, and corrects the facts that it shares."""
-    with _lock_wine(cellar, bottle_id) as (wine, before, others):
+    only_this: bool = False,
+) -> EditOutcome:
+    """Changes a row as `update_bottles` does, and corrects the facts that it shares, unless `only_this`."""
+    with _lock(cellar, bottle_id) as namesakes:
+        before = namesakes.bottle
         bottle = rows.update_bottles(
             cellar=cellar, bottle_id=bottle_id, quantity=quantity, details=details, now=now, seen_version=seen_version
         )
-        changed = [fact for fact in EDITED if fact.read(bottle) != fact.read(before)]
-        _correct_rows(cellar, bottle, changed, others, now)
-        _correct_notes(cellar, bottle, changed, wine)
-        if NAME in changed:
-            rename_wishes(cellar, [name.label for name in wine.names], to=bottle, now=now)
-        return bottle
+        edited = [] if only_this else shared_facts.list_edited(before, bottle)
+        copies = shared_facts.list_corrections(bottle, edited, namesakes.others)
+        _write(cellar, copies, now)
+        notes = _correct_notes(cellar, bottle, edited, namesakes.note_ids)
+        wishes = rename_wishes(cellar, [(namesakes.labels, bottle)], now=now) if NAME in edited else []
+
+        is_renamed = not has_same_words(before, bottle)
+        if is_renamed:
+            _match_anew(cellar, [bottle_id, *(copy.row.pk for copy in copies)])
+        has_moved = not is_same_bottling(before, bottle) or (is_renamed and only_this)
+        taken = _follow_move(cellar, namesakes, now) if has_moved else None
+        return EditOutcome(cellar.bottles.get(pk=bottle_id), copies, notes, wishes, taken, is_renamed)
 
 
 def set_estimate(*, cellar: Cellar, bottle_id: int, amount: Decimal | None, currency: str, now: datetime) -> int:
     """Sets or removes the owner's estimate of a row's vintage and size. Returns the number of their bottles."""
-    with _lock_wine(cellar, bottle_id) as (_, bottle, others):
-        sharing = [bottle, *(other for other in others if ESTIMATE.is_shared(bottle, other))]
+    with _lock(cellar, bottle_id) as namesakes:
+        sharing = [namesakes.bottle, *namesakes.sharing(ESTIMATE)]
         estimate = {"own_value": amount, "own_currency": currency if amount else ""}
-        rows.correct_bottles(cellar=cellar, corrections={row.pk: estimate for row in sharing}, now=now)
+        _write(cellar, [Copy(row, estimate) for row in sharing], now)
         return sum(row.quantity + row.on_order for row in sharing)
 
 
 def match_wine(
     *, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetime, any_vintage: bool = False
-) -> Bottle:
-    """Matches all rows of a household's wine to a listed wine, each in its own vintage, or to none."""
-    with _lock_wine(cellar, bottle_id) as locked:
-        bottle = rows.link_wine(cellar=cellar, bottle_id=bottle_id, wine=wine, any_vintage=any_vintage, now=now)
-        _share_match(cellar, locked, wine, any_vintage=any_vintage, now=now)
-        return bottle
+) -> EditOutcome:
+    """Matches a row and its namesakes to a listed wine, each in its own vintage, or to none."""
+    with _lock(cellar, bottle_id) as namesakes:
+        rows.link_wine(cellar=cellar, bottle_id=bottle_id, wine=wine, any_vintage=any_vintage, now=now)
+        return _share_match(cellar, namesakes, wine, any_vintage=any_vintage, now=now)
 
 
-def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, now: datetime) -> bool:
-    """Accepts our guess for all rows of a wine, or declines it. Returns False if we no longer ask about it."""
-    with _lock_wine(cellar, bottle_id) as locked:
-        was_asked = rows.answer_guess(cellar=cellar, bottle_id=bottle_id, wine=wine, is_right=is_right, now=now)
-        if was_asked and is_right:
-            _share_match(cellar, locked, wine, any_vintage=False, now=now)
-        return was_asked
-
-
-@contextmanager
-def following_renames(*, cellar: Cellar, bottle_ids: Collection[int], now: datetime) -> Iterator[None]:
-    """Wraps an import that renames these rows, or its undoing. What the owner has added under their names follows."""
-    renamed = cellar.bottles.filter(pk__in=bottle_ids)
-    before = {bottle.pk: read_label(bottle) for bottle in renamed}
-    yield
-    for bottle in renamed.all():
-        old, name = before[bottle.pk], shared_facts.read_name(bottle)
-        left = cellar.bottles.filter(name=old.name, producer=old.producer)
-        if not left.exclude(imported_by=None).exists():  # otherwise a file still has a wine of that name
-            rows.correct_bottles(cellar=cellar, corrections={row.pk: name for row in left}, now=now)
-            cellar.entries.filter(name=old.name, producer=old.producer).update(**name)
-            rename_wishes(cellar, [old], to=bottle, now=now)
+def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, now: datetime) -> EditOutcome | None:
+    """Accepts our guess for a row and its namesakes, or declines it. Returns None if we no longer ask about it."""
+    with _lock(cellar, bottle_id) as namesakes:
+        if not rows.answer_guess(cellar=cellar, bottle_id=bottle_id, wine=wine, is_right=is_right, now=now):
+            return None
+        if not is_right:
+            return EditOutcome(namesakes.bottle)
+        return _share_match(cellar, namesakes, wine, any_vintage=False, now=now)
 
 
 @contextmanager
-def _lock_wine(cellar: Cellar, bottle_id: int) -> Iterator[LockedWine]:
+def _lock(cellar: Cellar, bottle_id: int) -> Iterator[Namesakes]:
     """Opens a transaction. Raises Bottle.DoesNotExist, also for bottles of other cellars."""
     with transaction.atomic():
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
-        row = (BOTTLE, bottle_id)
-        wine = CellarNames(cellar.pk).find_by_rows([row]).get(row)
-        bottle_ids = wine.bottle_ids if wine else []
-        locked = cellar.bottles.select_for_update(of=("self",)).order_by("pk").in_bulk(bottle_ids)
-        if wine is None or bottle_id not in locked:
-            raise Bottle.DoesNotExist
-        yield LockedWine(wine, locked.pop(bottle_id), list(locked.values()))
+        yield find_namesakes(cellar, bottle_id, locks=True)
 
 
-def _correct_rows(
-    cellar: Cellar, source: Bottle, facts: Iterable[SharedFact], others: list[Bottle], now: datetime
-) -> None:
-    rows.correct_bottles(cellar=cellar, corrections=shared_facts.list_corrections(source, facts, others), now=now)
+def _write(cellar: Cellar, copies: Sequence[Copy], now: datetime) -> None:
+    rows.correct_bottles(cellar=cellar, corrections={row.pk: values for row, values in copies if values}, now=now)
 
 
-def _correct_notes(cellar: Cellar, source: Bottle, facts: Iterable[SharedFact], wine: MyWine) -> None:
-    """Corrects the notes without a bottle, which name their wine themselves."""
-    values = {field: getattr(source, field) for fact in facts for field in fact.fields if field in WINE_FIELDS}
-    if "name" in values:
-        values |= shared_facts.read_name(source)
-    cellar.entries.filter(pk__in=wine.note_ids).update(**values)
+def _correct_notes(cellar: Cellar, source: Bottle, facts: Sequence[SharedFact], note_ids: Collection[int]) -> int:
+    """Corrects the notes without a bottle, which name their wine themselves. Returns how many have changed."""
+    values: dict[str, Any] = {}
+    for fact in facts:
+        if fact in OF_NOTES:
+            values |= shared_facts.pass_on(fact, source)
+    return cellar.entries.filter(pk__in=note_ids).exclude(**values).update(**values) if values else 0
 
 
-def _take_name(bottle: Bottle, others: list[Bottle]) -> dict[str, Any]:
-    """Returns the household's name for a new row that has the shop's, or the same words. Other typed names stay."""
-    if not others:
-        return {}
-    first, listed = others[0], bottle.relative or bottle.wine
-    known = {make_name_tag(named.name, named.producer) for named in (first, listed) if named}
-    return shared_facts.read_name(first) if make_name_tag(bottle.name, bottle.producer) in known else {}
+def _replace_shops_name(cellar: Cellar, bottle_id: int) -> None:
+    """Gives a row that came with the shop's name the household's name for that wine, unless it uses both."""
+    namesakes = find_namesakes(cellar, bottle_id)
+    bottle, listed = namesakes.bottle, namesakes.bottle.relative or namesakes.bottle.wine
+    if listed and has_same_words(bottle, listed) and not namesakes.others:
+        earlier = cellar.bottles.filter(pk__in=namesakes.wine.bottle_ids).exclude(pk=bottle_id)
+        if first := earlier.order_by("pk").first():
+            cellar.bottles.filter(pk=bottle_id).update(**shared_facts.read_name(first))
 
 
-def _share_match(cellar: Cellar, locked: LockedWine, chosen: Wine | None, *, any_vintage: bool, now: datetime) -> None:
-    wine, bottle, others = locked
+def _match_anew(cellar: Cellar, bottle_ids: Collection[int]) -> None:
+    """Matches renamed rows like new ones: what their owner has chosen or declined was about the old name."""
+    renamed = cellar.bottles.filter(pk__in=bottle_ids)
+    renamed.update(wine=None, linked_by="", relative=None, doubts_relative=False, wants_wine=True, declined_wines=[])
+    take_over_matches(cellar, renamed)
+    match_changed_bottles(bottle_ids)
+
+
+def _follow_move(cellar: Cellar, former: Namesakes, now: datetime) -> Copy:
+    """Gives a row that has turned out to be another vintage, size or wine the facts of that one."""
+    current = find_namesakes(cellar, former.bottle.pk)
+    values = shared_facts.follow_move(former.bottle, former.others, current.bottle, current.others)
+    taken = Copy(current.bottle, values)
+    _write(cellar, [taken], now)
+    return taken
+
+
+def _share_match(
+    cellar: Cellar, namesakes: Namesakes, chosen: Wine | None, *, any_vintage: bool, now: datetime
+) -> EditOutcome:
+    bottle, wine = namesakes.bottle, namesakes.wine
     is_same_family = chosen is not None and family_key(chosen) == wine.key
-    for other in others:
-        if is_same_bottling(bottle, other):
-            rows.link_wine(cellar=cellar, bottle_id=other.pk, wine=chosen, any_vintage=any_vintage, now=now)
-        elif not (is_same_family and other.wine_id):  # otherwise it has its own vintage already
-            rows.link_wine(cellar=cellar, bottle_id=other.pk, wine=chosen, any_vintage=True, now=now)
-    rename_wishes(cellar, [*(name.label for name in wine.names), *wine.listed], to=chosen or bottle, now=now)
+    alike = [row.pk for row in namesakes.others if is_same_bottling(bottle, row)]
+    # In the same family, a row with a wine has its own vintage already.
+    unlike = [row.pk for row in namesakes.others if row.pk not in alike and not (is_same_family and row.wine_id)]
+    rows.link_rows(cellar=cellar, bottle_ids=alike, wine=chosen, any_vintage=any_vintage, now=now)
+    rows.link_rows(cellar=cellar, bottle_ids=unlike, wine=chosen, any_vintage=True, now=now)
+    wishes = rename_wishes(cellar, [(namesakes.wished_names, chosen or bottle)], now=now)
+    return EditOutcome(cellar.bottles.get(pk=bottle.pk), wishes=wishes, matched=namesakes.others)

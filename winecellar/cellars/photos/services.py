@@ -14,6 +14,7 @@ from jobs.scheduler.job import Run
 from pricing.models import Wine
 from winecellar.cellars.bottles.services import CellarRefusedError, add_bottles, add_one_bottle, mark_changed
 from winecellar.cellars.models import Bottle, BottlePhoto, Cellar, LabelPhoto
+from winecellar.cellars.my_wines.namesakes import EditOutcome
 from winecellar.cellars.my_wines.services import join_purchase
 from winecellar.cellars.photos import labels
 from winecellar.cellars.photos.tasks import read_label
@@ -46,16 +47,16 @@ def add_with_photo(
     photo: LabelPhoto | None,
     now: datetime,
     any_vintage: bool = False,
-) -> Bottle:
+) -> EditOutcome:
     """Adds a row of bottles, with the photo as their picture if there is one. Raises CellarRefusedError."""
     with transaction.atomic():
         bottle = add_bottles(
             cellar=cellar, quantity=quantity, details=details, wine=wine, now=now, any_vintage=any_vintage
         )
-        bottle = join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now)
+        outcome = join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now)
         if photo:
             _save_picture(bottle, photo)
-    return bottle
+    return outcome
 
 
 def add_one_with_photo(
@@ -64,7 +65,7 @@ def add_one_with_photo(
     """Adds a bottle, to an equal row if there is one. That keeps its picture. Raises CellarRefusedError."""
     with transaction.atomic():
         bottle = add_one_bottle(cellar=cellar, details=details, wine=wine, now=now)
-        bottle = join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now)
+        bottle = join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now).bottle
         if photo and not BottlePhoto.objects.filter(bottle=bottle).exists():
             _save_picture(bottle, photo)
     return bottle

@@ -16,13 +16,15 @@ from pricing.vintages import members_of
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.forms import COUNT, BottleForm
 from winecellar.cellars.bottles.typed_names import split_name
-from winecellar.cellars.models import Cellar, LabelPhoto
+from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
+from winecellar.cellars.my_wines.own_names import Named, is_same_name
 from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
 from winecellar.cellars.photos.selectors import find_read_photo, list_lines
 from winecellar.cellars.photos.services import add_with_photo
 from winecellar.cellars.views.helpers import (
     FORM_METHODS,
+    confirm_edit,
     find_my_wine,
     find_wine,
     get_query_number,
@@ -34,6 +36,8 @@ from winecellar.cellars.views.helpers import (
 from winecellar.cellars.views.notes import save_posted_rating
 from winecellar.cellars.views.wine_search import search_wines
 from winecellar.templatetags.cellar import bottle_count
+
+DESCRIPTION = ("colour", "country", "region")
 
 
 @own_cellar
@@ -53,28 +57,25 @@ def add_search(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 def add_wine(request: HttpRequest, cellar: Cellar, wine_id: str) -> HttpResponse:
     """With a `vintage` in the address, even an empty one, the user has chosen the wine's family."""
     wine = find_wine(wine_id)
-    initial = describe_wine(wine) | {"vintage": wine.vintage_label}
+    initial = {"vintage": wine.vintage_label, "size_ml": wine.size_ml}
     family = [wine, *members_of([wine.family_id])]
     is_only_choice = len(set(family)) == 1 and not wine.vintage  # its shop names no year, or the wine has none
-    return _add(request, cellar, initial, family=family, any_vintage="vintage" in request.GET and not is_only_choice)
+    any_vintage = "vintage" in request.GET and not is_only_choice
+    return _add(request, cellar, initial, chosen=wine, family=family, any_vintage=any_vintage)
 
 
 @own_cellar
 @require_http_methods(FORM_METHODS)
 def add_my_wine(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
-    """Adds bottles under the name that the household has for a wine."""
-    wine = find_my_wine(cellar, kind, pk)
-    first = cellar.bottles.filter(pk__in=wine.bottle_ids).order_by("pk").first()
-    initial = wine.label._asdict() | {
-        "vintage": "NV" if wine.label.non_vintage else "",
-        "grapes": first.grapes if first else "",
-    }
-    return _add(request, cellar, initial, family=wine.listed, any_vintage=True)
+    """Adds bottles under the name that this bottle or note has for its wine."""
+    wine = find_my_wine(cellar, kind, pk).named_like((kind, pk))
+    initial = {"vintage": "NV" if wine.label.non_vintage else "", "size_ml": wine.label.size_ml}
+    return _add(request, cellar, initial, chosen=wine.label, family=wine.listed, any_vintage=True)
 
 
 def describe_wine(wine: Wine) -> dict[str, Any]:
     """Returns the details that a bottle takes from its wine, except the vintage."""
-    return {name: getattr(wine, name) for name in ("name", "producer", "size_ml", "colour", "country", "region")}
+    return {name: getattr(wine, name) for name in ("name", "producer", "size_ml", *DESCRIPTION)}
 
 
 @own_cellar
@@ -98,23 +99,33 @@ def _add(
     cellar: Cellar,
     initial: dict[str, Any],
     *,
+    chosen: Named | None = None,
     family: Sequence[Wine] = (),
     any_vintage: bool = False,
     photo_id: int | None = None,
 ) -> HttpResponse:
-    """`family` are the listed vintages and sizes of the wine, the chosen one first."""
+    """`family` are the listed vintages and sizes of the `chosen` wine, that one first.
+
+    Under another name, the bottles get nothing of that wine.
+    """
     photo_id = photo_id or get_query_number(request, "photo")
     initial = initial | _read_bottling(request, usual_vintage=initial.get("vintage")) | {"quantity": 1}
+    if chosen:
+        initial |= {"name": chosen.name, "producer": chosen.producer}
     form = BottleForm(request.POST or None, initial=initial, currency=cellar.currency)
     form.fields["vintage"].help_text = labels.describe_listed_years({wine.vintage for wine in family if wine.vintage})
     form.fields["vintage"].widget.attrs["autofocus"] = any_vintage and not (initial["vintage"] or form.is_bound)
     if request.method == "POST" and form.is_valid():
+        details, wine = form.details(), None
+        if chosen and is_same_name(chosen, Bottle(**details)):
+            details |= {field: getattr(chosen, field) for field in DESCRIPTION if not details[field]}
+            wine = family[0] if family else None
         try:
-            bottle = add_with_photo(
+            outcome = add_with_photo(
                 cellar=cellar,
                 quantity=form.cleaned_data["quantity"],
-                details=form.details(),
-                wine=family[0] if family else None,
+                details=details,
+                wine=wine,
                 any_vintage=any_vintage,
                 photo=find_photo_to_keep(request, photo_id) if photo_id else None,
                 now=timezone.now(),
@@ -122,12 +133,12 @@ def _add(
         except services.CellarRefusedError as error:
             form.add_error("quantity", str(error))
         else:
+            bottle = outcome.bottle
             save_posted_rating(request, cellar, bottle, form)
-            messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
+            confirm_edit(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)), outcome)
             return show_wine(bottle.pk)
     photo = _find_photo(request, photo_id) if photo_id else None
-    chosen = with_producer(initial["name"], initial["producer"]) if family or any_vintage else ""
-    context = {"form": form, "chosen": chosen, "photo": photo}
+    context = {"form": form, "chosen": chosen and with_producer(chosen.name, chosen.producer), "photo": photo}
     return render(request, "cellar/edit.html", context)
 
 

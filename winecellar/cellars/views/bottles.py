@@ -14,7 +14,9 @@ from winecellar.cellars.bottles.forms import BottleForm, EstimateForm, MoveForm
 from winecellar.cellars.bottles.selectors import find_bottle
 from winecellar.cellars.matching.labels import ALERT_STAYS, confirm_match
 from winecellar.cellars.models import Bottle, BottlePhoto, Cellar
+from winecellar.cellars.my_wines import edit_labels
 from winecellar.cellars.my_wines import services as my_wines
+from winecellar.cellars.my_wines.namesakes import find_namesakes
 from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.my_wines.selectors import load_records
 from winecellar.cellars.my_wines.wine_alerts import leaves_alert_behind
@@ -23,6 +25,7 @@ from winecellar.cellars.valuation.labels import format_source
 from winecellar.cellars.valuation.values_now import sum_worth
 from winecellar.cellars.views.helpers import (
     FORM_METHODS,
+    confirm_edit,
     find_my_wine,
     find_wine,
     get_query_text,
@@ -50,23 +53,24 @@ def bottle_edit(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     bottle = find_bottle(cellar, pk)
     form = _make_form(cellar, bottle, request.POST or None)
     if request.method == "POST" and form.is_valid():
-        change = services.update_bottles if request.POST.get("only_this_purchase") else my_wines.edit_purchase
         try:
-            bottle = change(
+            outcome = my_wines.edit_purchase(
                 cellar=cellar,
                 bottle_id=pk,
                 quantity=form.cleaned_data["quantity"],
                 details=form.details(),
                 now=timezone.now(),
                 seen_version=request.POST.get("version"),
+                only_this=bool(request.POST.get("only_this_purchase")),
             )
         except services.EditConflictError as error:
             form.add_error(None, str(error))
         except services.CellarRefusedError as error:
             form.add_error("quantity", str(error))
         else:
-            save_posted_rating(request, cellar, bottle, form)
-            messages.success(request, labels.SAVED)
+            save_posted_rating(request, cellar, outcome.bottle, form)
+            confirm_edit(request, labels.SAVED, outcome)
+            _name_alert_left_behind(request, before=bottle, after=outcome.bottle)
             return show_wine(pk)
     return _edit_page(request, cellar, bottle, form)
 
@@ -75,6 +79,7 @@ def _make_form(cellar: Cellar, bottle: Bottle, data: QueryDict | None = None) ->
     form = BottleForm(data, bottle=bottle, currency=cellar.currency)
     if find_other_author(cellar, bottle):
         form.leave_out_note()
+    form.fields["name"].help_text = edit_labels.NAME_HELP
     return form
 
 
@@ -84,13 +89,16 @@ def _edit_page(
     """Shows the form, and what else belongs to these bottles alone: moving, deleting, their photo and their past."""
     place = {"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}
     history = bottle_value_history(bottle, cellar, before=timezone.localdate())
+    namesakes = find_namesakes(cellar, bottle.pk)
+    if namesakes.others:
+        form.fields["vintage"].help_text = edit_labels.VINTAGE_HELP
     context = {
         "cellar": cellar,
         "bottle": bottle,
         "form": form,
         "version": request.POST.get("version", bottle.version),
         "other_author": find_other_author(cellar, bottle),
-        "has_others": len(find_my_wine(cellar, BOTTLE, bottle.pk).bottle_ids) > 1,
+        "reach": edit_labels.describe_reach(namesakes),
         "move_form": move_form or MoveForm(initial=place, auto_id=MOVE_IDS),
         "has_photo": BottlePhoto.objects.filter(bottle=bottle).exists(),
         "worth": sum_worth(cellar, now=timezone.now(), ids=[bottle.pk]),
@@ -108,15 +116,21 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         wine_id = request.POST.get("wine", "")
         wine = find_wine(wine_id) if wine_id else None
         any_vintage = "any_vintage" in request.POST
-        former, now = bottle.wine or bottle.relative, timezone.now()
-        bottle = my_wines.match_wine(cellar=cellar, bottle_id=pk, wine=wine, any_vintage=any_vintage, now=now)
-        messages.success(request, confirm_match(bottle))
-        if former and leaves_alert_behind(signed_in_user(request).pk, former=former, chosen=wine):
-            messages.info(request, ALERT_STAYS.format(wine=with_producer(former.name, former.producer)))
+        now = timezone.now()
+        outcome = my_wines.match_wine(cellar=cellar, bottle_id=pk, wine=wine, any_vintage=any_vintage, now=now)
+        confirm_edit(request, confirm_match(outcome.bottle), outcome)
+        _name_alert_left_behind(request, before=bottle, after=outcome.bottle)
         return show_wine(pk)
     text = get_query_text(request, "wine") if "wine" in request.GET else bottle.full_name
     search = search_wines(request, text, only_listed=True)
-    return render(request, "cellar/wine.html", {"bottle": bottle, **search})
+    reach = edit_labels.describe_match_reach(find_namesakes(cellar, pk))
+    return render(request, "cellar/wine.html", {"bottle": bottle, "reach": reach, **search})
+
+
+def _name_alert_left_behind(request: HttpRequest, *, before: Bottle, after: Bottle) -> None:
+    former, chosen = before.wine or before.relative, after.wine or after.relative
+    if former and former != chosen and leaves_alert_behind(signed_in_user(request).pk, former=former, chosen=chosen):
+        messages.info(request, ALERT_STAYS.format(wine=with_producer(former.name, former.producer)))
 
 
 @own_cellar

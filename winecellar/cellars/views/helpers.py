@@ -5,6 +5,7 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
+from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
 from django.core.exceptions import BadRequest, ObjectDoesNotExist
 from django.http import Http404, HttpRequest, HttpResponse
@@ -18,6 +19,8 @@ from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import get_or_create_cellar
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
+from winecellar.cellars.my_wines.edit_labels import describe_outcome
+from winecellar.cellars.my_wines.namesakes import EditOutcome
 from winecellar.cellars.my_wines.own_names import BOTTLE
 
 NUMBER = re.compile(r"[0-9]{1,18}")
@@ -69,6 +72,12 @@ def find_my_wine(cellar: Cellar, kind: str, pk: int) -> MyWine:
     if wine is None:
         raise Http404("Not a bottle or note of this user's cellar")
     return wine
+
+
+def confirm_edit(request: HttpRequest, text: str, outcome: EditOutcome) -> None:
+    """Shows the message of an edit, followed by what else it has changed."""
+    sentences = describe_outcome(outcome, user_id=signed_in_user(request).pk)
+    messages.success(request, " ".join([text, *sentences]))
 
 
 def show_wine(bottle_id: int) -> HttpResponse:

@@ -11,7 +11,7 @@ from winecellar.cellars.matching import labels
 from winecellar.cellars.matching.questions import count_questions, list_questions
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.my_wines import services as my_wines
-from winecellar.cellars.views.helpers import find_wine, own_cellar, show_wine
+from winecellar.cellars.views.helpers import confirm_edit, find_wine, own_cellar, show_wine
 
 PAGE_SIZE = 50  # further questions move up as these are answered
 
@@ -33,10 +33,11 @@ def answer(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         raise BadRequest("The answer must be yes or no")
     is_right = request.POST["answer"] == "yes"
     wine = find_wine(request.POST.get("wine", ""))
-    if not my_wines.answer_guess(cellar=cellar, bottle_id=pk, wine=wine, is_right=is_right, now=timezone.now()):
+    outcome = my_wines.answer_guess(cellar=cellar, bottle_id=pk, wine=wine, is_right=is_right, now=timezone.now())
+    if outcome is None:
         messages.info(request, labels.GUESS_OUTDATED)
     elif is_right:
-        messages.success(request, labels.confirm_match(cellar.bottles.get(pk=pk)))
+        confirm_edit(request, labels.confirm_match(outcome.bottle), outcome)
     else:
         messages.success(request, labels.GUESS_DECLINED.format(wine=wine.display_name))
     if request.POST.get("from") == "list":

@@ -176,6 +176,7 @@ def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
         "record": record,
         "facts": subject.facts,
         "bottles": subject.bottles,
+        "first_of_names": subject.first_of_names,
         "last_rating": subject.last_rating,
         "notes": Paginator(record.notes if record else [], NOTES_PER_PAGE).get_page(max(page_number(request), 1)),
         "actions": link_actions(subject, photo_id=photo.pk if photo else None),

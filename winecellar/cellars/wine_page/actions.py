@@ -30,7 +30,7 @@ def link_actions(subject: WineSubject, *, photo_id: int | None) -> WineActions:
 def _link_note(subject: WineSubject) -> str:
     vintage = subject.opened.vintage_label
     if subject.record:
-        return reverse("my-wine-note", args=subject.record.wine.anchor, query={"vintage": vintage})
+        return reverse("my-wine-note", args=subject.naming_row, query={"vintage": vintage})
     return note_url(subject.wine, vintage)
 
 
@@ -39,7 +39,7 @@ def _link_add(subject: WineSubject, photo_id: int | None) -> str:
     if photo_id:
         bottling["photo"] = str(photo_id)
     if subject.record:
-        return reverse("my-wine-add", args=subject.record.wine.anchor, query=bottling)
+        return reverse("my-wine-add", args=subject.naming_row, query=bottling)
     if subject.relative and not subject.relative.is_private:
         return reverse("bottle-add", args=[subject.relative.pk], query=bottling)
     return reverse("bottle-add-other", query={"name": subject.wine.display_name, **bottling})

@@ -19,7 +19,7 @@ from winecellar.cellars.bottles.bottle_list import HeldBottles
 from winecellar.cellars.bottles.browsing import list_bottles
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
-from winecellar.cellars.my_wines.own_names import BOTTLE, Row
+from winecellar.cellars.my_wines.own_names import BOTTLE, Row, is_same_name
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.notes.selectors import WineNote
 from winecellar.cellars.wine_page.bottlings import ShownBottling, join_bottlings, open_asked, rank_by_interest
@@ -86,6 +86,25 @@ class WineSubject:
             return ""
         named = self.opened.bottles[0] if self.opened.bottles else self.record.wine.label
         return with_producer(named.name, named.producer)
+
+    @property
+    def naming_row(self) -> Row:
+        """Returns the first row with the name in the heading, which new bottles and notes get."""
+        assert self.record, "the household has the wine"
+        wine = self.record.wine
+        return wine.named_like((BOTTLE, self.opened.bottles[0].pk)).anchor if self.opened.bottles else wine.anchor
+
+    @cached_property
+    def first_of_names(self) -> list[Bottle]:
+        """Returns a row for each name that the household's bottles have. Each name has its own match."""
+        spellings: dict[tuple[str, str, str], Bottle] = {}
+        for bottle in self.bottles:
+            spellings.setdefault((bottle.name, bottle.producer, bottle.colour), bottle)
+        firsts: list[Bottle] = []
+        for bottle in spellings.values():
+            if not any(is_same_name(bottle, first) for first in firsts):
+                firsts.append(bottle)
+        return firsts
 
     @cached_property
     def bottles(self) -> list[Bottle]:

@@ -61,7 +61,7 @@ def test_an_old_value_and_a_window_without_a_year_are_not_passed_on(first, secon
 
 def test_a_year_in_a_corrected_name_does_not_reach_other_vintages():
     corrections = list_corrections(row(1, name=f"{HOLLIN} 2018"), [NAME], [row(2, name="Holin Barolo", vintage=2019)])
-    assert corrections == {2: {"name": HOLLIN, "producer": ""}}
+    assert [(copy.row.pk, copy.values) for copy in corrections] == [(2, {"name": HOLLIN, "producer": ""})]
 
 
 def edit(client, stored, **changes):
@@ -107,11 +107,11 @@ def test_a_correction_reaches_the_rows_that_share_the_fact_and_no_others(alice):
     first = bottle(**known)
     for other in ({}, {"size_ml": 1500}, {"vintage": 2019}, {"name": f"{HOLLIN} Bussia"}, {"inside": cellar("bob")}):
         bottle(**known | other)
-    edit(alice, first, drink_from="", own_value="120", region="Piedmont", location="Garage")
+    edit(alice, first, drink_from="2031", own_value="120", region="Piedmont", location="Garage")
     assert stored("drink_from", "own_value", "region", "location") == [
-        (None, 120, "Piedmont", "Garage"),
-        (None, 120, "Piedmont", ""),
-        (None, 90, "Piedmont", ""),
+        (2031, 120, "Piedmont", "Garage"),
+        (2031, 120, "Piedmont", ""),
+        (2031, 90, "Piedmont", ""),
         (2033, 90, "Piedmont", ""),
         (2033, 90, "", ""),
         (2033, 90, "", ""),

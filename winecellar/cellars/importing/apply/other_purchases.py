@@ -1,30 +1,51 @@
-"""Finds what the other purchases of a wine get from the rows that an import has added or changed, and give to them."""
+"""Finds what the other purchases of a name get from the rows that an import has added or changed, and give to them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from winecellar.cellars.importing.compare.pairs import HeldRow
 from winecellar.cellars.importing.compare.refreshes import Refresh
-from winecellar.cellars.models import Cellar
+from winecellar.cellars.importing.plan import Plan
+from winecellar.cellars.models import Bottle, Import
 from winecellar.cellars.my_wines.purchases import group_by_wine
-from winecellar.cellars.my_wines.shared_facts import OF_VINTAGE, fill_gaps, follow_changes
+from winecellar.cellars.my_wines.shared_facts import OF_VINTAGE, Copy, SharedFact, fill_gaps, follow_changes
 
 
-def find_copies(cellar: Cellar, held: Sequence[HeldRow]) -> Iterator[Refresh]:
-    """Yields windows and values for the rows that lack one, or that had the one which the file has replaced.
-
-    `held` are the rows as they were before the import. One for which the file itself has a value keeps its own.
-    """
-    before = {row.id: row for row in held}
-    for rows in group_by_wine(cellar.bottles.all()):
+def find_copies(import_: Import, plan: Plan) -> Iterator[Copy]:
+    """Yields windows and values for the rows that lack one, or that had the one which the file has replaced."""
+    before = {row.id: row for row in plan.held}
+    restored_ids = _list_restored(import_, plan)
+    for rows in group_by_wine(import_.cellar.bottles.all()):
         for fact in OF_VINTAGE:
-            former = {row.pk: fact.read(before[row.pk].details) for row in rows if row.pk in before}
-            changed = {row.pk: former[row.pk] for row in rows if former.get(row.pk, fact.read(row)) != fact.read(row)}
-            copies = {copy.row.pk: copy for copy in fill_gaps(fact, rows)}
-            for copy in follow_changes(fact, rows, changed):
-                pairs = before[copy.row.pk].pairs.values() if copy.row.pk in before else ()
-                if copy.row.pk in before and not any(fact.is_stated_by(pair.lot.details) for pair in pairs):
-                    copies[copy.row.pk] = copy
-            for row, values in copies.values():
-                yield {"id": row.pk, "before": fact.read(row), "after": values}
+            yield from _find_for_fact(fact, rows, before, restored_ids)
+
+
+def as_refresh(copy: Copy) -> Refresh:
+    return {"id": copy.row.pk, "before": copy.former, "after": copy.values}
+
+
+def _list_restored(import_: Import, plan: Plan) -> set[int]:
+    """Returns the new rows of an export that says all about them. Its empty cells are meant to be empty."""
+    if "chosen_wine" not in plan.parsed.fields:
+        return set()
+    keys = {lot.keys[0] for lot in plan.changes.new if lot.is_exported and lot.keys}
+    return {pk for pk, key in import_.bottles.values_list("pk", "keys__0") if key in keys}
+
+
+def _find_for_fact(
+    fact: SharedFact, rows: Sequence[Bottle], before: Mapping[int, HeldRow], restored_ids: Collection[int]
+) -> Iterator[Copy]:
+    """`before` are the rows as they were. One for which the file itself has a value keeps its own."""
+    former = {row.pk: fact.read(before[row.pk].details) for row in rows if row.pk in before}
+    changed = {row.pk: former[row.pk] for row in rows if former.get(row.pk, fact.read(row)) != fact.read(row)}
+    # Where the file has no news, a gap stays: its owner may have emptied the field.
+    news = [row for row in rows if row.pk in changed or not (row.pk in before or row.pk in restored_ids)]
+    scopes = {fact.scope(row) for row in news}
+    gaps = fill_gaps(fact, [row for row in rows if fact.scope(row) in scopes])
+    copies = {copy.row.pk: copy for copy in gaps if copy.row.pk not in changed and copy.row.pk not in restored_ids}
+    for copy in follow_changes(fact, rows, changed):
+        held = before.get(copy.row.pk)
+        if held and not any(fact.is_stated_by(pair.lot.details) for pair in held.pairs.values()):
+            copies[copy.row.pk] = copy
+    yield from copies.values()

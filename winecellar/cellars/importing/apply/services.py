@@ -19,17 +19,17 @@ from winecellar.cellars.importing.apply import wish_lists
 from winecellar.cellars.importing.apply.changed_bottles import list_changed_rows, update_bottles
 from winecellar.cellars.importing.apply.new_bottles import add_new_bottles
 from winecellar.cellars.importing.apply.notes import write_notes
-from winecellar.cellars.importing.apply.other_purchases import find_copies
+from winecellar.cellars.importing.apply.other_purchases import as_refresh, find_copies
 from winecellar.cellars.importing.apply.refreshes import refresh_bottles
+from winecellar.cellars.importing.apply.renames import following_renames
 from winecellar.cellars.importing.compare.differences import Difference
 from winecellar.cellars.importing.match import BottleIdentity
 from winecellar.cellars.importing.plan import Plan, make_plan
-from winecellar.cellars.importing.preview.report import make_report
+from winecellar.cellars.importing.preview.report import make_report, report_other_purchases
 from winecellar.cellars.importing.selectors import select_imports
 from winecellar.cellars.matching.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.my_wines.purchases import take_over_matches
-from winecellar.cellars.my_wines.services import following_renames
 
 UNLISTED = "unlisted"  # stands for the suggested differences that the preview has no room for
 
@@ -64,7 +64,7 @@ def apply_import(
         refresh_bottles(import_, plan.refreshes)
         changed = _choose_differences(import_, plan, differences)
         renamed = [each.row.id for each in changed if "name" in each.values and not each.is_other_wine]
-        with following_renames(cellar=cellar, bottle_ids=renamed, now=now):
+        with following_renames(cellar=cellar, bottle_ids=renamed, now=now) as new_names:
             import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
         _sign_new_rows(import_, cellar.author_id, now)
         _adopt_rows(plan, cellar.author_id)
@@ -72,9 +72,11 @@ def apply_import(
         import_.save(update_fields=["notes"])
         take_over_matches(cellar, import_.bottles.all())
         match_changed_bottles([*import_.bottles.values_list("pk", flat=True), *list_changed_rows(import_)])
-        refresh_bottles(import_, list(find_copies(cellar, plan.held)))
+        copies = list(find_copies(import_, plan))
+        refresh_bottles(import_, [as_refresh(copy) for copy in copies])
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.report["wished_wines"] = []  # target prices are personal, and only the preview shows them
+        import_.report["other_purchases"] = report_other_purchases(plan, [*new_names, *copies])
         import_.state, import_.applied_at = Import.State.APPLIED, now
         import_.save(
             update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced", "refreshed"]

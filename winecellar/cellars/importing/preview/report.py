@@ -25,6 +25,8 @@ from winecellar.cellars.importing.plan import Plan
 from winecellar.cellars.importing.preview.note_report import report_notes
 from winecellar.cellars.importing.read.column_kinds import LABELS
 from winecellar.cellars.importing.read.words import Use
+from winecellar.cellars.my_wines.edit_labels import describe_copies
+from winecellar.cellars.my_wines.shared_facts import ESTIMATE, NAME, WINDOW, Copy
 from winecellar.templatetags.cellar import bottle_count
 
 MAX_REPORTED_ROWS = 200  # of each list in the report; the others are only counted
@@ -32,6 +34,7 @@ MAX_DIFFERENCES = 500  # each is a field of the form, of which Django takes 1,00
 MAX_SHOWN_TEXT = 120
 MAX_QUESTIONS = 20
 MAX_REPORTED_COLUMNS = 400  # of all sheets together
+FOLLOWED = {*NAME.fields, *WINDOW.fields, *ESTIMATE.fields}  # other purchases follow a file in these fields
 
 
 def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]:
@@ -47,7 +50,7 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
             paid[lot.details.paid_currency] += lot.details.paid * lot.quantity
     unknown = {
         name_with_vintage(bottle.name, bottle.vintage, non_vintage=bottle.non_vintage): None
-        for bottle in dict.fromkeys(identify(lot.details) for lot in changes.new)
+        for bottle in dict.fromkeys(identify(lot.details) for lot in changes.new if not lot.chosen_wine)
         if bottle not in wines.matches and bottle not in wines.guesses and bottle not in wines.suggestions
     }
     consumed = sum(each.kind is DifferenceKind.CONSUMED for each in differences)
@@ -76,6 +79,7 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "differences": [_describe(each) for each in listed[:MAX_DIFFERENCES]],
         "unlisted": [each.id for each in listed[MAX_DIFFERENCES:] if not each.doubt],
         "difference_count": len(differences),
+        "changes_shared_facts": any(not FOLLOWED.isdisjoint(each.values) for each in differences),
         "common_wines": list(plan.common_wines.items()),
         "questions": parsed.questions[:MAX_QUESTIONS],
         "sheets": list(_describe_sheets(parsed.sheets)),
@@ -98,6 +102,17 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "has_only_notes": bool(parsed.notes) and not (parsed.lots or parsed.consumed),
         **report_notes(plan.notes),
     }
+
+
+def report_other_purchases(plan: Plan, copies: Iterable[Copy]) -> list[list[str]]:
+    """Returns what the rows that the cellar had before have got from other rows: a name and its sentences each."""
+    held_ids = {row.id for row in plan.held}
+    by_name = defaultdict(list)
+    for copy in copies:
+        if copy.row.pk in held_ids:
+            by_name[with_producer(copy.row.name, copy.row.producer)].append(copy)
+    lines = ([name, " ".join(describe_copies(named))] for name, named in by_name.items())
+    return [line for line in lines if line[1]][:MAX_DIFFERENCES]
 
 
 def _describe_sheets(sheets: Iterable[CellarSheetSummary]) -> Iterator[dict[str, Any]]:

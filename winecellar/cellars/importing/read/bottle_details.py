@@ -232,6 +232,7 @@ class DetailsReader:
             "own_currency": own_currency,
             "gtin": row.gtin,
             "wine_id": text("wine_id", row.wine_id),
+            "chosen_wine": text("chosen_wine", row.chosen_wine),
             "source_wine": text("source_wine", source_wine),
             "rating": field("rating", self._rating, row.rating, default=None) if row.rating else None,
             "rated_at": field("rated_at", _parse_time, row.rated_at, default=None) if row.rated_at else None,

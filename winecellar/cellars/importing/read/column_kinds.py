@@ -307,6 +307,7 @@ FROM_PROGRAMS = tuple(
     for key, label in {
         "keys": "Our keys of the bottles",
         "wine_id": "Our ID of the wine",
+        "chosen_wine": "Our ID of the wine that you chose",
         "source_wine": "ID of the wine",
         "bottle_number": "Number of the bottle",
         "purchase_number": "Number of the purchase",

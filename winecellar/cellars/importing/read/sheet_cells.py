@@ -65,6 +65,7 @@ class Cells(NamedTuple):
     wished: str
     keys: str
     wine_id: str
+    chosen_wine: str
     source_wine: str
     bottle_number: str
     purchase_number: str

@@ -1,0 +1,137 @@
+"""Says which other purchases, notes and alerts an edit reaches: on its form, and in the message afterwards."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+
+from django.template.defaultfilters import pluralize
+from django.utils.text import capfirst, get_text_list
+
+from pricing.money.amounts import format_money
+from pricing.names.display_names import with_producer
+from winecellar.cellars.matching.labels import confirm_match
+from winecellar.cellars.models import Bottle
+from winecellar.cellars.my_wines import shared_facts
+from winecellar.cellars.my_wines.namesakes import EditOutcome, Namesakes
+from winecellar.cellars.my_wines.shared_facts import Copy, SharedFact, Values
+
+FACTS = {
+    shared_facts.NAME: "name",
+    shared_facts.COLOUR: "colour",
+    shared_facts.COUNTRY: "country",
+    shared_facts.REGION: "region",
+    shared_facts.GRAPES: "grapes",
+    shared_facts.WINDOW: "drinking window",
+    shared_facts.ESTIMATE: "estimate",
+}
+MAX_FORMER_VALUES = 3
+
+# On the forms.
+NAME_HELP = "If you change the name, we look for the wine again."
+VINTAGE_HELP = "With another year, these bottles take its window, estimate and grapes."
+REACH = "{facts}: {rows}"
+MATCH_REACH = "Your choice also applies to {rows} named “{name}”."
+
+# Afterwards.
+CHANGED = "We also changed the {fact} of {rows} from {old} to {new}."
+FILLED_IN = "We also set the {fact} of {rows} to {new}."
+TAKEN = "We changed the {fact} of these bottles from {old} to {new}, as in your other purchases."
+LEFT_BEHIND = "These bottles no longer have the {fact} of your earlier purchase, {old}."
+NOTES_CHANGED = "We also corrected the wine in {notes}."
+MATCHED_TOO = "This also applies to {rows}."
+NOT_MATCHED = "We found no shop’s wine with this name."
+WISH_FOLLOWS = "Your alert for this wine follows the change."
+WISHES_FOLLOW = "Your alerts for this wine follow the change."
+
+
+def describe_reach(namesakes: Namesakes) -> list[str]:
+    """Returns lines such as “Grapes and drinking window: 1 other purchase (2018)”, or none if nothing is shared."""
+    by_reach: defaultdict[tuple[tuple[Bottle, ...], int], list[str]] = defaultdict(list)
+    for fact, words in FACTS.items():
+        rows = tuple(namesakes.sharing(fact))
+        notes = len(namesakes.note_ids) if fact in shared_facts.OF_NOTES else 0
+        if rows or notes:
+            by_reach[rows, notes].append(words)
+    return [
+        REACH.format(facts=capfirst(_join(facts)), rows=_join([_name_purchases(rows), _count_notes(notes)]))
+        for (rows, notes), facts in by_reach.items()
+    ]
+
+
+def describe_match_reach(namesakes: Namesakes) -> str:
+    if not namesakes.others:
+        return ""
+    name = with_producer(namesakes.bottle.name, namesakes.bottle.producer)
+    return MATCH_REACH.format(rows=_name_purchases(namesakes.others), name=name)
+
+
+def describe_outcome(outcome: EditOutcome, *, user_id: int) -> list[str]:
+    """Returns a sentence for each change that the user has not entered. Other members' alerts are private."""
+    bottle = outcome.bottle
+    sentences = list(describe_copies(outcome.copies))
+    if outcome.notes:
+        sentences.append(NOTES_CHANGED.format(notes=_count_notes(outcome.notes)))
+    if outcome.taken:
+        sentences += _describe_taken(outcome.taken)
+    if outcome.is_matched_anew:
+        sentences.append(confirm_match(bottle) if bottle.wine_id or bottle.relative_id else NOT_MATCHED)
+    if outcome.matched:
+        sentences.append(MATCHED_TOO.format(rows=_name_purchases(outcome.matched)))
+    if wishes := [alert for alert in outcome.wishes if alert.user_id == user_id]:
+        sentences.append(WISH_FOLLOWS if len(wishes) == 1 else WISHES_FOLLOW)
+    return sentences
+
+
+def describe_copies(copies: Sequence[Copy]) -> Iterator[str]:
+    """Names the former values too, so that the user can enter them again."""
+    for fact, words in FACTS.items():
+        by_new: defaultdict[str, list[Bottle]] = defaultdict(list)
+        for row, values in copies:
+            if fact.fields[0] in values:
+                by_new[_format(fact, values)].append(row)
+        for new, rows in by_new.items():
+            formers = list(dict.fromkeys(_format(fact, fact.read(row)) for row in rows if fact.is_stated_by(row)))
+            old = _join(formers[:MAX_FORMER_VALUES], "or")
+            sentence = CHANGED if old else FILLED_IN
+            yield sentence.format(fact=words, rows=_name_purchases(rows), old=old, new=new)
+
+
+def _describe_taken(taken: Copy) -> Iterator[str]:
+    """Leaves out the fields that were empty."""
+    row, values = taken
+    for fact, words in FACTS.items():
+        if fact.fields[0] in values and fact.is_stated_by(row):
+            old, new = _format(fact, fact.read(row)), _format(fact, values)
+            if new != old:
+                yield (TAKEN if new else LEFT_BEHIND).format(fact=words, old=old, new=new)
+
+
+def _format(fact: SharedFact, values: Values) -> str:
+    """Returns a fact's value as part of a sentence, or "" if it is empty."""
+    first, *others = (values[field] for field in fact.fields)
+    if not (first or any(others)):
+        return ""
+    if fact is shared_facts.NAME:
+        return f"“{with_producer(first, *others)}”"
+    if fact is shared_facts.ESTIMATE:
+        return format_money(first, *others)
+    if fact is shared_facts.WINDOW:
+        return f"{first or '…'}–{others[0] or '…'}"
+    return f"“{first}”"
+
+
+def _name_purchases(rows: Sequence[Bottle]) -> str:
+    """Returns, for example, “3 other purchases (2016, 2018)”, or "" without rows."""
+    if not rows:
+        return ""
+    years = sorted({row.vintage_label or "no vintage" for row in rows})
+    return f"{len(rows)} other purchase{pluralize(len(rows))} ({', '.join(years)})"
+
+
+def _count_notes(count: int) -> str:
+    return f"{count} note{pluralize(count)}" if count else ""
+
+
+def _join(parts: Iterable[str], last_word: str = "and") -> str:
+    return str(get_text_list([part for part in parts if part], last_word))
