@@ -25,7 +25,6 @@ FACTS = {
     shared_facts.WINDOW: "drinking window",
     shared_facts.ESTIMATE: "estimate",
 }
-MAX_FORMER_VALUES = 3
 
 # On the forms.
 NAME_HELP = "If you change the name, we look for the wine again."
@@ -86,13 +85,11 @@ def describe_outcome(outcome: EditOutcome, *, user_id: int) -> list[str]:
 def describe_copies(copies: Sequence[Copy]) -> Iterator[str]:
     """Names the former values too, so that the user can enter them again."""
     for fact, words in FACTS.items():
-        by_new: defaultdict[str, list[Bottle]] = defaultdict(list)
+        by_change: defaultdict[tuple[str, str], list[Bottle]] = defaultdict(list)
         for row, values in copies:
             if fact.fields[0] in values:
-                by_new[_format(fact, values)].append(row)
-        for new, rows in by_new.items():
-            formers = list(dict.fromkeys(_format(fact, fact.read(row)) for row in rows if fact.is_stated_by(row)))
-            old = _join(formers[:MAX_FORMER_VALUES], "or")
+                by_change[_format(fact, fact.read(row)), _format(fact, values)].append(row)
+        for (old, new), rows in by_change.items():
             sentence = CHANGED if old else FILLED_IN
             yield sentence.format(fact=words, rows=_name_purchases(rows), old=old, new=new)
 
@@ -133,5 +130,5 @@ def _count_notes(count: int) -> str:
     return f"{count} note{pluralize(count)}" if count else ""
 
 
-def _join(parts: Iterable[str], last_word: str = "and") -> str:
-    return str(get_text_list([part for part in parts if part], last_word))
+def _join(parts: Iterable[str]) -> str:
+    return str(get_text_list([part for part in parts if part], "and"))

@@ -36,16 +36,19 @@ def _list_restored(import_: Import, plan: Plan) -> set[int]:
 def _find_for_fact(
     fact: SharedFact, rows: Sequence[Bottle], before: Mapping[int, HeldRow], restored_ids: Collection[int]
 ) -> Iterator[Copy]:
-    """`before` are the rows as they were. One for which the file itself has a value keeps its own."""
+    """`before` are the rows as they were before the import."""
     former = {row.pk: fact.read(before[row.pk].details) for row in rows if row.pk in before}
     changed = {row.pk: former[row.pk] for row in rows if former.get(row.pk, fact.read(row)) != fact.read(row)}
-    # Where the file has no news, a gap stays: its owner may have emptied the field.
-    news = [row for row in rows if row.pk in changed or not (row.pk in before or row.pk in restored_ids)]
-    scopes = {fact.scope(row) for row in news}
-    gaps = fill_gaps(fact, [row for row in rows if fact.scope(row) in scopes])
-    copies = {copy.row.pk: copy for copy in gaps if copy.row.pk not in changed and copy.row.pk not in restored_ids}
-    for copy in follow_changes(fact, rows, changed):
-        held = before.get(copy.row.pk)
-        if held and not any(fact.is_stated_by(pair.lot.details) for pair in held.pairs.values()):
-            copies[copy.row.pk] = copy
-    yield from copies.values()
+    following = [copy for copy in follow_changes(fact, rows, changed) if _may_follow(fact, before.get(copy.row.pk))]
+    yield from following
+
+    # Without a new purchase, a gap stays: its owner may have emptied the field.
+    scopes = {fact.scope(row) for row in rows if row.pk not in before and row.pk not in restored_ids}
+    outdated = {copy.row for copy in following}
+    sharing = [row for row in rows if fact.scope(row) in scopes and row not in outdated]
+    yield from (copy for copy in fill_gaps(fact, sharing) if copy.row.pk not in restored_ids)
+
+
+def _may_follow(fact: SharedFact, held: HeldRow | None) -> bool:
+    """A new row, and one for which the file itself has a value, keeps its own."""
+    return held is not None and not any(fact.is_stated_by(pair.lot.details) for pair in held.pairs.values())

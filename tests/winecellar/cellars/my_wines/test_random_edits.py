@@ -1,0 +1,148 @@
+"""Two members add, edit, match and import at random. Nothing that they typed changes unless the page has named it."""
+
+import re
+from random import Random
+
+import pytest
+
+from tests.helpers.cellars.cast import cellar
+from tests.helpers.cellars.household.cast import accept, browser, get, member, upload
+from tests.helpers.cellars.my_wines.cast import note
+from tests.helpers.cellars.my_wines.editing import add_path, choose, copy_cellar, edit, exported, submit
+from tests.winecellar.cellars.my_wines.test_shared_facts import sell
+
+NAMES = ["Hollin Barolo", "Hollin Barolo Bussia", "Birthday red"]
+YEARS = [2018, 2018, 2019]  # shops list only the 2018
+# The typed fields, with the page's word for each and what people enter.
+FIELDS = {
+    "name": ("name", NAMES),
+    "vintage": (None, YEARS),
+    "region": ("region", ["", "Langhe", "Piedmont"]),
+    "grapes": ("grapes", ["", "Nebbiolo", "Nebbiolo, Barbera"]),
+    "drink_from": ("drinking window", ["", 2024, 2028]),
+    "drink_until": ("drinking window", ["", 2035, 2040]),
+    "own_value": ("estimate", ["", "50", "90"]),
+    "location": (None, ["", "Garage"]),
+}
+MATCH = ("wine", "relative", "wants_wine")
+HEADER = "Wine,Vintage,Bottles,Bought on,Drink from,Drink until\n"
+
+
+class Household:
+    """Plays the steps, and checks each against the pages before and after it."""
+
+    def __init__(self, alice, seed):
+        self.random = Random(seed)
+        self.members = [alice, member()]
+        self.wine_ids = [sell(name, 2018).pk for name in NAMES[:2]]
+        self.files = {client: {} for client in self.members}
+        self.changes = 0
+        for name in NAMES:
+            note("Tar and roses", name=name, producer="", region="Alba")
+
+    def play(self, steps):
+        for _ in range(steps):
+            self.client = self.random.choice(self.members)
+            self.rows = {row["id"]: row for row in cellar().bottles.values("id", *FIELDS, *MATCH)}
+            self.notes = list(cellar().entries.order_by("pk").values("name", "region"))
+            kinds = [self.add, self.edit, self.edit, self.match, self.import_file] if self.rows else [self.add]
+            self.random.choice(kinds)()
+
+    def pick_row(self):
+        return cellar().bottles.get(pk=self.random.choice(sorted(self.rows)))
+
+    def type_some(self):
+        return {field: self.random.choice(FIELDS[field][1]) for field in self.random.sample(sorted(FIELDS), 3)}
+
+    def add(self):
+        like = self.pick_row() if self.rows else None
+        typed = {"name": like.name if like else NAMES[0], "vintage": 2018} | self.type_some()
+        page, message = submit(self.client, add_path(like) if like else "/cellar/add/other", **typed)
+        for row, field in self.list_changes(name=typed["name"]):
+            assert FIELDS[field][0] in ("drinking window", "estimate")
+            assert "a drinking window or estimate that you enter also applies" in page
+            assert names(message, field, row)
+        assert self.list_changed_notes() == []
+
+    def edit(self):
+        edited, typed = self.pick_row(), self.type_some()
+        is_alone = self.random.random() < 0.2
+        page, message = edit(self.client, edited, **typed, only_this_purchase="on" if is_alone else None)
+        for row, field in self.list_changes(name=edited.name, besides=edited.pk):
+            assert not is_alone
+            if field in MATCH:
+                assert re.search("Matched to|We found no shop’s wine", message)
+            else:
+                assert names(page.partition("Your changes also apply")[2].lower(), field, row)
+                assert names(message, field, row)
+        for before in self.list_changed_notes():
+            assert before["name"] == edited.name
+            assert re.search(r"\d notes?", page)
+            assert "We also corrected the wine in" in message
+        for field, value in cellar().bottles.values(*FIELDS).get(pk=edited.pk).items():
+            if field in typed and typed[field] != self.rows[edited.pk][field] and field != "own_value" and typed[field]:
+                assert value == typed[field]
+            elif field not in typed and self.rows[edited.pk][field] not in (value, None, ""):
+                assert re.search(f"{FIELDS[field][0]} of (these bottles|your earlier purchase)", message)
+
+    def match(self):
+        matched = self.pick_row()
+        page = get(self.client, f"/cellar/bottles/{matched.pk}/wine")
+        message = choose(self.client, matched, self.random.choice([*self.wine_ids, ""]))
+        for row, field in self.list_changes(name=matched.name, besides=matched.pk):
+            assert field in MATCH
+            for words in (page, message):
+                assert re.search(rf"also applies to \d+ other purchases? \([^)]*{row['vintage']}", words)
+        assert self.list_changed_notes() == []
+
+    def import_file(self):
+        """Imports the member's own list again, with a further wine or another window."""
+        lines = self.files[self.client]
+        name, vintage = self.random.choice(list(lines) * 3 or [(self.random.choice(NAMES), 2018)])
+        if self.random.random() < 0.3:
+            name, vintage = self.random.choice(NAMES), self.random.choice(YEARS)
+        lines[name, vintage] = [self.random.choice(FIELDS[field][1]) for field in ("drink_from", "drink_until")]
+        content = "".join(f"{key[0]},{key[1]},2,2021-03-01,{first},{last}\n" for key, (first, last) in lines.items())
+        preview = upload(self.client, HEADER + content)
+        before, after = get(self.client, preview), get(self.client, accept(self.client, preview))
+        for row, field in self.list_changes(may_erase=True):
+            is_listed = re.search(rf"{row['name']} {row['vintage']} [^.]*drinking window", after)
+            if field not in MATCH and not is_listed:
+                assert names(after.partition("Other purchases")[2], field, row)
+                assert row[field] is None or "also applies to your other purchases" in before
+        assert self.list_changed_notes() == []
+
+    def list_changes(self, *, name=None, besides=None, may_erase=False):
+        """Yields the earlier rows as they were, with each field that has changed. They must have this `name`."""
+        for now in cellar().bottles.filter(pk__in=self.rows).exclude(pk=besides).values("id", *FIELDS, *MATCH):
+            row = self.rows[now["id"]]
+            for field in (*FIELDS, *MATCH):
+                if now[field] != row[field]:
+                    assert name in (None, row["name"])
+                    assert now[field] or field in MATCH or may_erase
+                    self.changes += 1
+                    yield row, field
+
+    def list_changed_notes(self):
+        notes = list(cellar().entries.order_by("pk").values("name", "region"))
+        assert all(each["region"] for each in notes)
+        return [before for before, now in zip(self.notes, notes, strict=True) if before != now]
+
+
+def names(words, field, row):
+    """Returns whether a page names this fact of this row's vintage."""
+    return re.search(rf"{FIELDS[field][0]}[^.(]* other purchases? \([^)]*{row['vintage']}", words)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("seed", "steps"), [(1, 8), *(pytest.param(seed, 40, marks=pytest.mark.expensive) for seed in (2, 3))]
+)
+def test_nothing_typed_changes_unless_the_page_has_named_it(alice, seed, steps):
+    household = Household(alice, seed)
+    household.play(steps)
+    assert household.changes, "no step has reached another purchase"
+    stranger = browser("dora")
+    copy_cellar(alice, stranger)
+    bottles = [[row for row in exported(client) if row["Consumed how"] != "tasted"] for client in (alice, stranger)]
+    assert bottles[0] == bottles[1]
