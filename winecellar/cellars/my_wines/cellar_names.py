@@ -129,10 +129,13 @@ def _make_wines(groups: Mapping[FamilyKey, list[OwnName]], members: Mapping[Fami
 
 
 def _describe_listed(wine: Wine) -> OwnName:
+    return OwnName(label_wine(wine), make_name_tag(wine.name, wine.producer), family_key(wine))
+
+
+def label_wine(wine: Wine) -> BottleLabel:
     non_vintage = not (wine.vintage or wine.vintage_unknown)
     origin = wine.country, wine.region
-    label = BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
-    return OwnName(label, make_name_tag(wine.name, wine.producer), family_key(wine))
+    return BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
 
 
 def family_key(wine: Wine) -> FamilyKey:

@@ -68,7 +68,7 @@ def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
 def my_wine_page(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
     """Does the same for the wine of a bottle or note. Its form suggests any vintage."""
     subject = _open_row(request, cellar, kind, pk)
-    form = alert_forms.read_form(request, subject.prices, any_vintage=True)
+    form = alert_forms.read_form(request, subject.prices, any_vintage=not subject.wine.is_private)
     return _respond(request, WinePage(subject, cellar, form))
 
 
@@ -105,7 +105,7 @@ def _open_row(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> WineS
 
 def _read_request(request: HttpRequest, cellar: Cellar | None) -> WineRequest:
     """Ignores a vintage or size that no bottle has, and those of a visitor, whose alert needs a listed wine."""
-    opening = WineRequest(cellar, _shopper(request), timezone.now())
+    opening = WineRequest(cellar, _shopper(request), timezone.now(), user_id=request.user.pk)
     if not request.user.is_authenticated:
         return opening
     year, size_ml = get_query_number(request, "vintage"), get_query_number(request, "size")
@@ -158,6 +158,12 @@ def _list_alerts(request: HttpRequest, subject: WineSubject) -> list[AlertCard]:
     )
 
 
+def _list_page_alerts(request: HttpRequest, subject: WineSubject, shown: list[AlertCard]) -> list[AlertCard]:
+    return alert_forms.list_page_alerts(
+        user_id=request.user.pk, subject=subject, shown=shown, confirmed=is_confirmed(request), now=timezone.now()
+    )
+
+
 def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
     subject, record = page.subject, page.subject.record
     my_alerts = _list_alerts(request, subject)
@@ -182,7 +188,9 @@ def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
         "actions": link_actions(subject, photo_id=photo.pk if photo else None),
         "form": page.form,
         "is_form_in_use": page.form.is_bound or alert_forms.is_filled_in(request),
-        "my_alerts": my_alerts,
+        "my_alerts": [*my_alerts, *_list_page_alerts(request, subject, my_alerts)],
+        "has_watched": bool(subject.watched),
+        "has_alert": bool(my_alerts),
         **describe_purchases(subject, page.cellar, now=timezone.now()),
         **describe_shop_prices(subject, page.form, my_alerts, range_key=request.GET.get("range", "")),
     }

@@ -40,7 +40,7 @@ def _link_add(subject: WineSubject, photo_id: int | None) -> str:
         bottling["photo"] = str(photo_id)
     if subject.record:
         return reverse("my-wine-add", args=subject.naming_row, query=bottling)
-    if subject.relative and not subject.relative.is_private:
+    if subject.relative:
         return reverse("bottle-add", args=[subject.relative.pk], query=bottling)
     return reverse("bottle-add-other", query={"name": subject.wine.display_name, **bottling})
 

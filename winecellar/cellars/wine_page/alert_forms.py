@@ -5,6 +5,7 @@ An alert for a bottling that no shop lists is a wish for it. If any vintage will
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
@@ -14,6 +15,7 @@ from django.http import HttpRequest
 from django.utils import timezone
 
 from alerts import labels, services
+from alerts.cover.twins import with_twins
 from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
@@ -23,7 +25,7 @@ from alerts.views.widgets import YES
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.selectors import WinePrices
-from winecellar.cellars.matching.candidates import BottleLabel
+from winecellar.cellars.my_wines.cellar_names import label_wine
 from winecellar.cellars.my_wines.wine_alerts import search_for
 from winecellar.cellars.wine_page.subject import WineSubject
 
@@ -57,21 +59,43 @@ def create_alert(*, user: AbstractBaseUser, subject: WineSubject, wanted: AlertR
         # Those with a year may be another family than the one without, as in Champagne.
         wine = other if other and (other.vintage or not subject.opened.year) else None
     if wine is None:
-        wish = _wish_for(subject.wine, any_vintage=wanted.any_vintage, has_price=wanted.target is not None)
+        wish = _wish_for(subject.sought, any_vintage=wanted.any_vintage, has_price=wanted.target is not None)
         wanted = replace(wanted, search=wish, any_vintage=False)
     return services.create_alert(user=user, wine=wine, alert_request=wanted, now=now)
 
 
 def list_alerts(*, user_id: int | None, subject: WineSubject, confirmed: bool, now: datetime) -> list[AlertCard]:
     """Returns the reader's alerts that watch the open bottling, or will once a shop lists it."""
-    if subject.listed:
-        return list_alerts_on_wine(user_id=user_id, wine=subject.listed, confirmed=confirmed, now=now)
+    if subject.listed is None:
+        return _list_waiting(user_id, subject, confirmed, now)
+    cards = list_alerts_on_wine(user_id=user_id, wine=subject.listed, confirmed=confirmed, now=now)
+    if subject.listed.is_private and not subject.opened.has_namesake:  # so other shops do not list it
+        shown = {card.alert for card in cards}
+        cards += [card for card in _list_waiting(user_id, subject, confirmed, now) if card.alert not in shown]
+    return cards
+
+
+def list_page_alerts(
+    *, user_id: int | None, subject: WineSubject, shown: Sequence[AlertCard], confirmed: bool, now: datetime
+) -> list[AlertCard]:
+    """Returns the alerts for the reader's pages of other bottlings, unless they or their twins are `shown` already."""
+    if user_id is None or not subject.watched:
+        return []
+    shown_ids = with_twins(user_id, (card.alert.pk for card in shown))
+    alerts = Alert.live.filter(user=user_id, wine__in=subject.watched).exclude(pk__in=shown_ids)
+    return [
+        AlertCard(alert, alert.wine, labels.status(alert, confirmed=confirmed, now=now))
+        for alert in alerts.select_related("wine", "merchant").order_by("pk")
+    ]
+
+
+def _list_waiting(user_id: int | None, subject: WineSubject, confirmed: bool, now: datetime) -> list[AlertCard]:
     cards = []
     if other := _find_other_vintage(subject):
         on_other = list_alerts_on_wine(user_id=user_id, wine=other, confirmed=confirmed, now=now)
         cards = [card for card in on_other if is_for_any_vintage(card.alert)]
     searches = [
-        _wish_for(subject.wine, any_vintage=any_vintage, has_price=has_price).to_json()
+        _wish_for(subject.sought, any_vintage=any_vintage, has_price=has_price).to_json()
         for any_vintage in (True, False)
         for has_price in (True, False)
     ]
@@ -95,9 +119,6 @@ def _find_other_vintage(subject: WineSubject) -> Wine | None:
 
 def _wish_for(wine: Wine, *, any_vintage: bool, has_price: bool) -> SavedSearch:
     """A price is for one size. Without one, a wish for a standard bottle takes any size."""
-    non_vintage = not (wine.vintage or wine.vintage_unknown)
-    origin = wine.country, wine.region
-    label = BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
     vintage = None if any_vintage else wine.vintage
     size_ml = wine.size_ml if has_price or wine.size_ml != BOTTLE_ML else None
-    return search_for(label, vintage=vintage, size_ml=size_ml)
+    return search_for(label_wine(wine), vintage=vintage, size_ml=size_ml)

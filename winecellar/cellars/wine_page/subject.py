@@ -23,6 +23,7 @@ from winecellar.cellars.my_wines.own_names import BOTTLE, Row, is_same_name
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.notes.selectors import WineNote
 from winecellar.cellars.wine_page.bottlings import ShownBottling, join_bottlings, open_asked, rank_by_interest
+from winecellar.cellars.wine_page.watched_pages import find_wine_of, list_watched
 
 
 class WineRequest(NamedTuple):
@@ -33,6 +34,7 @@ class WineRequest(NamedTuple):
     now: datetime
     vintage_label: str = ""
     size_ml: int | None = None
+    user_id: int | None = None
 
 
 @dataclass(frozen=True)
@@ -56,17 +58,30 @@ class WineSubject:
 
     @cached_property
     def relative(self) -> Wine | None:
-        """Returns the listed wine, or else another of its family, if possible in the open size and for sale."""
+        """Returns the listed wine, or else another of its family, if possible in the open size and for sale.
+
+        It is never private, since bottles cannot be matched to that, and its alerts hear of only one page.
+        """
         ranked = sorted(self.bottlings, key=lambda each: (each.size_ml != self.opened.size_ml, not each.has_price))
-        return self.listed or next((each.listed.wine for each in ranked if each.listed), None)
+        wines = (each.listed.wine for each in (self.opened, *ranked) if each.listed)
+        return next((wine for wine in wines if not wine.is_private), None)
+
+    @property
+    def watched(self) -> list[Wine]:
+        """Returns the private wines of the reader's pages, except the open one."""
+        others = (each.listed.wine for each in self.bottlings if each.listed and each is not self.opened)
+        return [wine for wine in others if wine.is_private]
 
     @cached_property
     def wine(self) -> Wine:
         """Describes the open bottling, in the shops' words if there are any. Not saved unless it is listed."""
-        if self.listed:
-            return self.listed
-        named = self.relative or (self.record and self.record.wine.label)
-        assert named, "a wine that is not listed is the household's"
+        return self.listed or self.sought
+
+    @cached_property
+    def sought(self) -> Wine:
+        """Describes the open bottling as an alert would look for it in the shops. Not saved."""
+        named = self.relative or (self.record and self.record.wine.label) or self._first_private
+        assert named, "a wine that is not listed is the household's, or on a watched page"
         described = self.relative or self.facts or named
         return Wine(
             name=named.name,
@@ -78,6 +93,10 @@ class WineSubject:
             vintage_unknown=not self.opened.vintage_label,
             size_ml=self.opened.size_ml,
         )
+
+    @property
+    def _first_private(self) -> Wine | None:
+        return self.listed or next(iter(self.watched), None)
 
     @property
     def own_name(self) -> str:
@@ -136,7 +155,7 @@ def open_listed(wine: Wine, request: WineRequest) -> WineSubject:
 
 def _find_record(wine: Wine, cellar: Cellar) -> WineRecord | None:
     names = CellarNames(cellar.pk)
-    found = names.find_by_name(wine) if wine.is_private else names.find_listed([wine])
+    found = find_wine_of(wine, names) if wine.is_private else names.find_listed([wine])
     return load_records(cellar, found)[0] if found else None
 
 
@@ -155,8 +174,10 @@ def _gather(
     is_addressed: Callable[[ShownBottling], bool],
     request: WineRequest,
 ) -> WineSubject:
-    cellar, shopper, now, vintage_label, size_ml = request
-    wines = _add_linked_wines(family, bottles)
+    cellar, shopper, now, vintage_label, size_ml, user_id = request
+    watched = list_watched(record.wine, user_id) if record else []
+    wines = _add_linked_wines([*family, *watched], bottles)
+    wines.sort(key=lambda wine: wine.is_private)  # of two for one vintage and size, the first gets the bottles
     since = now - CHART_PERIOD
     offers = load_offers([wine.pk for wine in wines], earlier=since)
     listed = [_price(wine, offers, shopper) for wine in wines]
