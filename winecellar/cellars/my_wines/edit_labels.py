@@ -14,6 +14,7 @@ from winecellar.cellars.matching.labels import confirm_match
 from winecellar.cellars.models import Bottle
 from winecellar.cellars.my_wines import shared_facts
 from winecellar.cellars.my_wines.namesakes import EditOutcome, Namesakes
+from winecellar.cellars.my_wines.own_names import is_same_name
 from winecellar.cellars.my_wines.shared_facts import Copy, SharedFact, Values
 
 FACTS = {
@@ -31,6 +32,7 @@ NAME_HELP = "If you change the name, we look for the wine again."
 VINTAGE_HELP = "With another year, these bottles take its window, estimate and grapes."
 REACH = "{facts}: {rows}"
 MATCH_REACH = "Your choice also applies to {rows} named “{name}”."
+ESTIMATE_REACH = "Your estimate also applies to {rows}."
 
 # Afterwards.
 CHANGED = "We also changed the {fact} of {rows} from {old} to {new}."
@@ -39,7 +41,7 @@ TAKEN = "We changed the {fact} of these bottles from {old} to {new}, as in your 
 LEFT_BEHIND = "These bottles no longer have the {fact} of your earlier purchase, {old}."
 NOTES_CHANGED = "We also corrected the wine in {notes}."
 MATCHED_TOO = "This also applies to {rows}."
-NOT_MATCHED = "We found no shop’s wine with this name."
+NOT_MATCHED = "Under the new name, these bottles have no shop price yet."
 WISH_FOLLOWS = "Your alert for this wine follows the change."
 WISHES_FOLLOW = "Your alerts for this wine follow the change."
 
@@ -63,6 +65,13 @@ def describe_match_reach(namesakes: Namesakes) -> str:
         return ""
     name = with_producer(namesakes.bottle.name, namesakes.bottle.producer)
     return MATCH_REACH.format(rows=_name_purchases(namesakes.others), name=name)
+
+
+def describe_estimate_reach(bottle: Bottle, of_wine: Iterable[Bottle]) -> str:
+    """Names the rows that setting or removing the estimate of `bottle` reaches, if there are any."""
+    others = [row for row in of_wine if row != bottle and is_same_name(row, bottle)]
+    sharing = shared_facts.list_sharing(shared_facts.ESTIMATE, bottle, others)
+    return ESTIMATE_REACH.format(rows=_name_purchases(sharing)) if sharing else ""
 
 
 def describe_outcome(outcome: EditOutcome, *, user_id: int) -> list[str]:
@@ -98,8 +107,9 @@ def _describe_taken(taken: Copy) -> Iterator[str]:
     """Leaves out the fields that were empty."""
     row, values = taken
     for fact, words in FACTS.items():
-        if fact.fields[0] in values and fact.is_stated_by(row):
-            old, new = _format(fact, fact.read(row)), _format(fact, values)
+        former = fact.read(row)
+        if any(value and value != values.get(field, value) for field, value in former.items()):
+            old, new = _format(fact, former), _format(fact, values)
             if new != old:
                 yield (TAKEN if new else LEFT_BEHIND).format(fact=words, old=old, new=new)
 

@@ -14,6 +14,7 @@ from pricing.names.bottle_sizes import format_size
 from winecellar.cellars.bottles.labels import describe_drink_window
 from winecellar.cellars.matching.questions import select_asked
 from winecellar.cellars.models import Bottle, Cellar
+from winecellar.cellars.my_wines.edit_labels import describe_estimate_reach
 from winecellar.cellars.valuation.estimates import VintageEstimate, estimate_price
 from winecellar.cellars.valuation.labels import describe_source, format_source
 from winecellar.cellars.valuation.value_changes import ValuationLine
@@ -73,6 +74,7 @@ def describe_purchases(subject: WineSubject, cellar: Cellar | None, *, now: date
         "opened_purchase": opened,
         "own_picture": next(filter(None, (row.photo for row in opened_rows)), None),
         "estimate": _estimate(subject, value, now) if opened else None,
+        "estimate_reach": describe_estimate_reach(opened.bottle, held) if opened else "",
         "shown_currency": shown_currency(),
         "question": _find_question(subject, cellar),
     }

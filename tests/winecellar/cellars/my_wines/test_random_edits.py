@@ -71,7 +71,7 @@ class Household:
         for row, field in self.list_changes(name=edited.name, besides=edited.pk):
             assert not is_alone
             if field in MATCH:
-                assert re.search("Matched to|We found no shop’s wine", message)
+                assert re.search("Matched to|have no shop price yet", message)
             else:
                 assert names(page.partition("Your changes also apply")[2].lower(), field, row)
                 assert names(message, field, row)

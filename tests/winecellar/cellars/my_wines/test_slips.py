@@ -115,7 +115,7 @@ def test_a_chosen_match_outlasts_another_spelling_but_not_another_name(alice):
     mine = bottle(listed, name="Aunt Ada’s red")
     edit(alice, mine, name="aunt ada’s RED")
     assert stored("wine") == [listed.pk]
-    assert "We found no shop’s wine with this name." in edit(alice, mine, name="Marchand Volnay")[1]
+    assert "these bottles have no shop price yet" in edit(alice, mine, name="Marchand Volnay")[1]
     assert stored("wine") == [None]
 
 
@@ -133,6 +133,8 @@ def test_the_form_and_the_message_name_the_purchases_that_change(alice):
         "We also corrected the wine in 1 note."
     )
     assert edit(alice, first, location="Garage")[1] == "Saved."
+    edit(alice, first, own_value="90")
+    assert "Your estimate also applies to 1 other purchase (2018)." in get(alice, page_of(first))
 
 
 @slow
