@@ -61,7 +61,8 @@ CHECKS = {
     CheckInterval.MIXED: "Some shops send us every price change, and we check the others at least once a day.",
     CheckInterval.NEVER: "We’re not checking this shop’s prices at the moment.",
 }
-# When the emails of an active alert arrive.
+# When the emails of an active alert arrive. The list of alerts leaves out the first sentence.
+ALERT_ACTIVE = "Alert active. "
 PROMISE = "Alert active. We check prices continuously; alerts arrive within {minutes} minutes of a price change."
 PROMISES = {
     CheckInterval.CONTINUOUS: PROMISE,
@@ -615,7 +616,7 @@ COUNTRY_HELP = "Shops that don’t deliver there are listed separately and don�
 INVALID_DATE = "Enter a date, such as 2027-05-17."
 SEARCH_HELP = "A wine, a producer, a grape or a region, such as “sassicaia 2013” or “barolo or barbaresco”."
 ONLY_THIS_WINE = "Only the wine of this name, not every wine with these words"
-TARGET_HELP = "Optional. Without a price, we email you about arrivals and price drops."
+TARGET_HELP = "Optional. Without a price, we notify you about arrivals and price drops."
 YOUR_SEARCH = "the wines that you searched for"
 ENTER_EMAIL = "Enter your email address."
 ENTER_TARGET = "Enter the price you want to pay, such as 150."

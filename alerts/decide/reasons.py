@@ -21,8 +21,8 @@ CONFIRMED_AGAIN = "The shop’s price is confirmed again."
 SNOOZED = "Snoozed."
 SNOOZED_UNTIL_RISE = "Snoozed until the price goes up."
 BACK_AGAIN = "Back in stock, soon after your last alert. We’ll check again later."
-IN_STOCK_ALREADY = "In stock now. We’ll email you when it sells out and comes back."
-PRICE_NOTED = "In stock now. We’ll email you when the price drops."
+IN_STOCK_ALREADY = "In stock now. We’ll notify you when it sells out and comes back."
+PRICE_NOTED = "In stock now. We’ll notify you when the price drops."
 NOT_MET = {
     AlertKind.THRESHOLD: "Above your price right now.",
     AlertKind.PERCENT: "Not down by your percentage yet.",

@@ -56,9 +56,10 @@ def alert_list(request: HttpRequest) -> HttpResponse:
         now=timezone.now(),
     )
     is_any_active = is_confirmed(request) and not {"watching", "met"}.isdisjoint(page.counts)
+    promise = _promise(request, promises.interval_of_person(user_id(request))) if is_any_active else ""
     context = {
         "page": page,
-        "promise": is_any_active and _promise(request, promises.interval_of_person(user_id(request))),
+        "promise": promise.removeprefix(labels.ALERT_ACTIVE),
         "shown": filter_name,
         "filters": [(name, label, page.counts.get(name, 0)) for name, label in FILTERS.items()],
         "sort": sort,
@@ -87,7 +88,7 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
         "pictures": find_pictures([row.match.wine_id for row in found]) if found else {},
         "log": log,
         "last_price": last_alert_price(card.alert, log),
-        "notify_again": labels.notify_again(card.alert),
+        "notify_again": lambda: promises.describe_next_email(card.alert),
         "last_day": labels.last_day(card.alert),
         "undo_days": labels.undo_days(),
     }

@@ -164,7 +164,7 @@ class AlertForm(WineAlertForm):
     `merchants` are names by id, and include merchants that have sold out, for “back in stock” alerts.
     """
 
-    kind = KindField(label="Email me when", required=False, choices=labels.KINDS)
+    kind = KindField(label="Notify me when", required=False, choices=labels.KINDS)
     percent = PercentField(label="Percent below today’s price", required=False, max_length=10, widget=_number_input(5))
     low_days = DaysField(
         label=labels.LOW_DAYS,

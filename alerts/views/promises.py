@@ -109,6 +109,12 @@ def describe_promise(*, user_id: int, interval: CheckInterval) -> str:
     return labels.PROMISES[interval].format(minutes=int(settings.ALERT_PROMISE.total_seconds() // 60))
 
 
+def describe_next_email(alert: Alert) -> str:
+    """Says when the owner gets the alert's next email, or nothing if they get none: 1 query."""
+    turned_off = EmailPreference.objects.filter(user_id=alert.user_id, alerts_off_at__isnull=False)
+    return labels.notify_again(alert) if settings.EMAIL_URL and not turned_off.exists() else ""
+
+
 def confirm_creation(alert: Alert, *, confirmed: bool) -> str:
     """Returns the message for a new alert. The minute would contradict a daily check on the same page."""
     if not confirmed:

@@ -72,13 +72,15 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
         assert f"https://cellar.example/alerts/{price_alert.pk}" in text
         assert f"https://cellar.example/alerts/{met.pk}" in text
     assert rows(parts(message)[1]) == [
-        ["Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026)", "$164.00 18% less usually $200.00"],
+        [
+            "Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026) $164.00 is 9% above your price $150.00",
+            "$164.00 18% less usually $200.00",
+        ],
         [  # it is sent today, when the price of March has become the usual one
             "Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026) · "
             "usually $164.00; this is the lowest price we’ve seen",
             "$164.00 your price $170.00",
         ],
-        ["Ch. Montrose 2016 your price $150.00 · last seen 13 Mar 2026", "$164.00 9% above"],
     ]
     assert Digest.objects.get().state == "sent"
     assert message.extra_headers["List-Unsubscribe-Post"] == "List-Unsubscribe=One-Click"

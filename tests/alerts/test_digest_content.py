@@ -51,6 +51,13 @@ def test_the_largest_drops_in_percent_come_first() -> None:
     assert found.drop_count == 3
 
 
+def test_a_reduced_wine_is_not_named_again_as_close_to_its_target() -> None:
+    found = week(drops=[drop("wine 1", "120", "105")], close=[close(1, "105", "100"), close(2, "110", "100")])
+    assert [each.alert_id for each in found.only_close] == [2]
+    assert found.drops_and_targets == [(found.drops[0], found.close[0])]
+    assert [each.alert_id for each in replace(found, drops=[]).only_close] == [1, 2]
+
+
 def test_the_closest_targets_come_first_without_those_reached() -> None:
     found = week(close=[close(1, "200", "100"), close(2, "105", "100"), close(3, "100", "100"), close(4, "11", "10")])
     assert [each.alert_id for each in found.close] == [2, 4]

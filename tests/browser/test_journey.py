@@ -193,11 +193,11 @@ def test_each_kind_of_alert_shows_only_its_own_fields(visit: Visit) -> None:
     }
     fields = [label for label in own.values() if label]
     expect(page.get_by_label("Your price")).to_be_visible()
-    expect(page.get_by_label("Email me when")).to_be_hidden()
+    expect(page.get_by_label("Notify me when")).to_be_hidden()
     expect(page.get_by_label("Alert name")).to_be_hidden()
     page.get_by_text("More options").click()
     expect(page.get_by_label("Alert name")).to_be_visible()
     for kind, wanted in own.items():
-        page.get_by_label("Email me when").select_option(label=kind)
+        page.get_by_label("Notify me when").select_option(label=kind)
         assert [label for label in fields if page.get_by_label(label).is_visible()] == ([wanted] if wanted else [])
         expect(page.get_by_label("Email", exact=True)).to_be_visible()

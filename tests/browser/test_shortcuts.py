@@ -26,7 +26,7 @@ def test_a_suggestion_is_chosen_with_the_keyboard(visit):
 
     page.get_by_text("More options").click()
     page.get_by_label("Currency").select_option("GBP")
-    description = "£ Optional. Without a price, we email you about arrivals and price drops."
+    description = "£ Optional. Without a price, we notify you about arrivals and price drops."
     expect(page.get_by_label("Your price", exact=True)).to_have_accessible_description(description)
 
 

@@ -136,6 +136,18 @@ class Week:
         return "usually" if self.by_usual_prices else "was"
 
     @property
+    def drops_and_targets(self) -> list[tuple[DigestDrop, NearTarget | None]]:
+        """Returns each drop with the nearest target of its wine, which then needs no line of its own."""
+        nearest = {line.name: line for line in reversed(self.close)}
+        return [(drop, nearest.get(drop.name)) for drop in self.drops]
+
+    @property
+    def only_close(self) -> list[NearTarget]:
+        """Returns the wines near their target that the week does not name as reduced."""
+        reduced = {drop.name for drop in self.drops} | {line.name for line in self.reduced}
+        return [line for line in self.close if line.name not in reduced]
+
+    @property
     def of_my_producers(self) -> list[NewsLine]:
         return [line for line in (*self.new, *self.reduced) if line.is_mine]
 

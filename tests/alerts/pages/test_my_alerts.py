@@ -42,11 +42,12 @@ def asked_again() -> list[dict[str, Any]]:
 
 
 @pytest.mark.slow
-def test_the_promise_appears_once_under_the_heading_verbatim(as_alice: Client) -> None:
+def test_the_list_says_once_how_often_we_check(as_alice: Client) -> None:
     alert("150")
     alert("140")
-    assert words(as_alice).count(PROMISE) == 1
-    assert f"My alerts Inbox {PROMISE} Filter and sort All 2 Active 2" in words(as_alice)
+    checks = PROMISE.removeprefix("Alert active. ")
+    assert words(as_alice).count(checks) == 1
+    assert f"My alerts Inbox {checks} Filter and sort All 2 Active 2" in words(as_alice)
 
 
 @pytest.mark.slow
@@ -95,10 +96,10 @@ def test_each_page_says_once_how_often_prices_are_checked(as_alice: Client) -> N
     assert said("/alerts") == ["pushed"]
 
 
-def test_no_alert_is_called_active_if_none_is(as_alice: Client) -> None:
-    assert "Alert active" not in words(as_alice)
+def test_the_list_promises_no_checks_if_no_alert_is_active(as_alice: Client) -> None:
+    assert "We check prices" not in words(as_alice)
     alert("150", state="paused")
-    assert "Alert active" not in words(as_alice)
+    assert "We check prices" not in words(as_alice)
 
 
 def test_without_alerts_the_page_teaches_the_next_step(as_alice: Client) -> None:

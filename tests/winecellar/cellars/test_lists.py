@@ -95,6 +95,7 @@ def test_each_row_has_the_rating_of_its_wines_page_in_a_cellar_of_namesakes(alic
 
 def test_a_heading_sorts_by_its_column_and_then_reverses_it_and_keeps_the_filters(alice):
     row = bottle(name="Anna", vintage=2016, quantity=2, size_ml=1500, location="Attic", paid="10", drink_until=2020)
+    note("", name="Anna", producer="", vintage=2016, rating=90)
 
     def read(query):
         page = Page(alice.get(f"/cellar?{query}").text)
@@ -104,7 +105,7 @@ def test_a_heading_sorts_by_its_column_and_then_reverses_it_and_keeps_the_filter
 
     page, sorted_by, links = read("location=Attic&page=2")
     assert page.table("Rating")[0][1:-1] == [
-        *("Anna", "2016", "2 × 1.5 l", "Attic", "by 2020 overdue", "", "$20.00 $10.00 each")
+        *("Anna", "2016", "2 × 1.5 l", "Attic", "by 2020 overdue", "90", "$20.00 $10.00 each")
     ]
     assert sorted_by == [("col-name", "ascending")]
     assert f"/cellar/wines/bottle/{row.pk}" in links
@@ -144,3 +145,12 @@ def test_each_part_of_the_breakdown_opens_exactly_its_bottles(alice):
             assert alice.get(part.url).context["found"].bottles == part.group.bottles, part.url
     assert "All vintages except NV, 2008" in get(alice, breakdown["vintage"][-1].url)
     assert alice.get("/cellar?not_region=%00").status_code == 400
+
+
+def test_the_table_has_no_empty_column_and_the_count_names_the_bottles_on_order(alice):
+    bottle(name="Anna", quantity=5, on_order=6)
+    assert "5 bottles 6 on order Bottles in stock Select Wine Bottles Action" in get(alice, "/cellar")
+    bottle(name="Bona", quantity=5, vintage=2016, location="Hall", paid="17")
+    page = get(alice, "/cellar")
+    assert "Wine Vintage Bottles Location Value Action" in page
+    assert "$85.00 $17.00 each" in page

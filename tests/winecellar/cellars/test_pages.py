@@ -213,11 +213,11 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     ]
     assert page.table("Region") == [["Bordeaux", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
     assert page.table("Colour") == [["Red", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
-    assert [row[1:-1] for row in get(alice, "/cellar?sort=value").table("Rating")] == [
-        ["Ch. Montrose Bordeaux", "2016", "3 bottles", "Cellar, A1", "2000–2001 overdue", "", "$330.00 $110.00 each"],
-        ["Talbot", "", "1 × 1.5 l", "", "", "", "$50.00"],
-        ["Newcomer", "", "1 bottle", "", "", "", "$25.00"],
-        ["Anon", "", "4 bottles", "", "", "", ""],
+    assert [row[1:-1] for row in get(alice, "/cellar?sort=value").table("Value")] == [
+        ["Ch. Montrose Bordeaux", "2016", "3 bottles", "Cellar, A1", "2000–2001 overdue", "$330.00 $110.00 each"],
+        ["Talbot", "", "1 × 1.5 l", "", "", "$50.00"],
+        ["Newcomer", "", "1 bottle", "", "", "$25.00"],
+        ["Anon", "", "4 bottles", "", "", ""],
     ]
     montrose = full.bottles.get(name="Ch. Montrose")
     Bottle.objects.filter(pk=montrose.pk).update(

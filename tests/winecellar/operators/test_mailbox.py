@@ -5,8 +5,10 @@ from datetime import timedelta
 
 import pytest
 from django.core import mail
+from django.urls import reverse
 from django.utils import timezone
 
+from alerts.models import Alert
 from jobs.worker.process.draining import drain
 from tests.browser.site import free_port
 from tests.helpers import cast
@@ -50,6 +52,23 @@ def test_no_page_claims_to_have_sent_a_link(client):
     for page in pages:
         assert "can’t send emails yet" in page.text
         assert not re.search("(?i)we(’ve| just)? sent", page.text)
+
+
+@pytest.mark.slow
+def test_no_page_promises_an_email(client):
+    wine = cast.wine()
+    pages = [client.get("/")]
+    client.force_login(cast.person())
+    pages += map(
+        client.get, (f"/wines/{wine.pk}", "/alerts", "/alerts/search", "/alerts/add", reverse("notifications"))
+    )
+    address = client.post(f"/wines/{wine.pk}", {"target": ""})["Location"]
+    Alert.objects.update(state=Alert.State.ARMED)
+    pages.append(client.get(address))
+    assert "can’t send emails yet" in pages[-1].text
+    for page in pages:
+        assert page.status_code == 200
+        assert not re.search("(?i)email (you|me) |get an email", page.text)
 
 
 @pytest.mark.slow

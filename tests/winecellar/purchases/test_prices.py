@@ -90,6 +90,6 @@ def test_the_wines_page_says_which_offers_can_be_bought_here(provider: PaymentSe
     page = Page(Client().get("/wines/wn_4417").content.decode())
     here, there = page.table("Shop")
     assert here[0].startswith("Merchant X x.example 3 in stock · checked")
-    assert here[2] == "Buy here from Merchant X Go to shop : Merchant X"
+    assert here[2] == "Buy here from Merchant X"
     assert there[2] == "Go to shop : La Cave du Pont"
     assert [link["href"] for link in page.all("a")].count(f"/buy/{item.pk}") == 2

@@ -51,6 +51,16 @@ class ShownBottles(NamedTuple):
     value: Decimal
     unit_value: Decimal | None
 
+    def list_filled_columns(self) -> list[str]:
+        cells = {
+            "vintage": self.bottles.vintage_label,
+            "location": self.bottles.place,
+            "drink": self.years or self.urgency,
+            "rating": self.rating,
+            "value": self.value,
+        }
+        return [column for column in labels.COLUMNS if cells.get(column, True)]
+
 
 @own_cellar
 @require_safe
@@ -63,13 +73,15 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     found = find_bottles(cellar, chosen, now=now)
     page = Paginator(found.ids, PAGE_SIZE).get_page(max(page_number(request), 1))
     listed = list_bottles(cellar, list(page))
+    rows = _describe_rows(cellar, listed, now, found.ratings)
     context = {
         **describe_filters(chosen, read_overview(cellar), sorts=labels.STOCK_SORTS),
         "cellar": cellar,
         "found": found,
         "page": page,
         "headings": list_headings(chosen),
-        "rows": _describe_rows(cellar, listed, now, found.ratings),
+        "rows": rows,
+        "columns": _choose_columns(rows),
         "can_move_all": 1 < len(found.ids) <= MAX_MOVED_ROWS,
         "question_count": count_questions(cellar),
         "orders": list_orders(cellar),
@@ -86,16 +98,25 @@ def drink_next_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     ready = list_ready_bottles(cellar, year=now.year, limit=DRINK_NEXT, colour=colour)
     overdue = list_overdue_bottles(cellar, year=now.year, limit=OVERDUE, colour=colour)
     shown = _describe_rows(cellar, [*ready, *overdue], now)
+    ready_rows = [row for row in shown if row.bottles in ready]
+    overdue_rows = [row for row in shown if row.bottles in overdue]
     context = {
         "cellar": cellar,
         "colour": colour,
         "colours": list_colours(count_by_colour(cellar)),
         "headings": list_headings(),
-        "ready": [row for row in shown if row.bottles in ready],
-        "overdue": [row for row in shown if row.bottles in overdue],
+        "ready": ready_rows,
+        "ready_columns": _choose_columns(ready_rows),
+        "overdue": overdue_rows,
+        "overdue_columns": _choose_columns(overdue_rows),
         "pictures": find_pictures(row.wine_id for row in (*ready, *overdue) if row.wine_id),
     }
     return render(request, "cellar/drink_next.html", context)
+
+
+def _choose_columns(rows: Sequence[ShownBottles]) -> set[str]:
+    """Leaves out those that are empty in all rows of a table."""
+    return {column for row in rows for column in row.list_filled_columns()}
 
 
 def _describe_rows(
