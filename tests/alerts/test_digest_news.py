@@ -112,7 +112,10 @@ def test_the_usual_price_of_an_alert_for_one_shop_is_that_shops():
     offered("150", days=1, by=merchant("083"), of=wine("3"))
     alert("20", wine=wine("3"), merchant=merchant("083"))
     make_now()
-    assert lines()[0] == ["Gloria 2016 Dear", "$150.00 25% less usually $200.00"]
+    assert lines()[0] == [
+        "Gloria 2016 Dear $150.00 is 650% above your price $20.00",
+        "$150.00 25% less usually $200.00",
+    ]
 
 
 def test_the_prices_are_those_of_the_readers_currency_and_country():

@@ -74,8 +74,8 @@ def test_the_page_shows_place_and_value_and_links_to_both_whole_lists(client: Cl
     bottle(name="Faded", drink_until=year - 1, own_value="5")
     client.force_login(person())
     ready, overdue = (rows[1:] for rows in Page(client.get("/cellar/drink-next").text).tables)
-    assert ready == [["Ripe", "", "1 bottle", "Attic, B2", f"by {year + 1}", "", "$20.00", "Drink a bottle of Ripe"]]
-    assert overdue == [["Faded", "", "1 bottle", "", f"by {year - 1} overdue", "", "$5.00", "Drink a bottle of Faded"]]
+    assert ready == [["Ripe", "1 bottle", "Attic, B2", f"by {year + 1}", "$20.00", "Drink a bottle of Ripe"]]
+    assert overdue == [["Faded", "1 bottle", f"by {year - 1} overdue", "$5.00", "Drink a bottle of Faded"]]
     for show, listed, other in (("ready", "Ripe", "Faded"), ("overdue", "Faded", "Ripe")):
         assert listed in words(f"/cellar?show={show}")
         assert other not in words(f"/cellar?show={show}")

@@ -41,7 +41,8 @@ def rated(alice):
 @pytest.mark.usefixtures("rated")
 def test_bottles_have_my_last_rating_of_their_wine(alice):
     def rows(query):
-        return [(row[1], row[6]) for row in Page(alice.get(f"/cellar?{query}").text).table("Rating")]
+        [(headings, *cells)] = Page(alice.get(f"/cellar?{query}").text).tables
+        return [(row[1], dict(zip(headings, row, strict=True)).get("Rating", "")) for row in cells]
 
     cara, dora, bona, anna = ("Cara", "4.5 stars for the 2010"), ("Dora", "85/100"), ("Bona", "70/100"), ("Anna", "")
     assert rows("sort=rating") == [cara, dora, bona, anna]
@@ -105,7 +106,7 @@ def test_a_heading_sorts_by_its_column_and_then_reverses_it_and_keeps_the_filter
 
     page, sorted_by, links = read("location=Attic&page=2")
     assert page.table("Rating")[0][1:-1] == [
-        *("Anna", "2016", "2 × 1.5 l", "Attic", "by 2020 overdue", "90", "$20.00 $10.00 each")
+        *("Anna", "2016", "2 × 1.5 l", "Attic", "by 2020 overdue", "90/100", "$20.00 $10.00 each")
     ]
     assert sorted_by == [("col-name", "ascending")]
     assert f"/cellar/wines/bottle/{row.pk}" in links

@@ -167,7 +167,7 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
     page = get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/edit")
     gain = "You paid $200.00 Worth today $220.00 Difference +$20.00 (10%)"
     worth = f"$220.00 2 bottles at shop prices {gain}"
-    assert f"Value and history $220.00 {gain}" in page.words
+    assert f"Value and history For all 2 bottles: $220.00 {gain}" in page.words
     assert worth in get(alice, "/cellar/value").words
     Bottle.objects.all().delete()
     upload(alice, inventory("1", "2", NativePrice="100", NativePriceCurrency="USD"))

@@ -81,7 +81,7 @@ def test_the_vintage_can_be_corrected_and_a_missing_one_has_no_price(alice, mont
 def test_bottles_that_are_added_from_the_wines_page_keep_the_photo(alice, montrose):
     form = action(alice, alice.get(photograph(alice))["Location"], "Add")
     assert "Keep the photo" in get(alice, form)
-    post(alice, form, **DETAILS, vintage="2016", keeps_photo="on")
+    post(alice, form, **DETAILS | {"name": montrose.name}, producer=montrose.producer, vintage="2016", keeps_photo="on")
     assert BottlePhoto.objects.get().bottle.wine == montrose
 
 
