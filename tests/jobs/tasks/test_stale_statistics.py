@@ -28,9 +28,8 @@ from tests.helpers.jobs import crowded_queue
 from tests.helpers.jobs.consumers import partition, turn
 from tests.helpers.jobs.crowded_queue import LINE, TABLES
 
-COUNT = soak.number(
-    200, 2_000
-)  # of messages in each state. Deliveries, dead letters and results are five times as many
+# Of messages in each state. Deliveries, dead letters and results are five times as many.
+COUNT = soak.number(200, 2_000)
 FEW = 10
 BY_ALICE = {"by": "alice", "note": "mended"}
 
