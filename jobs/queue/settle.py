@@ -214,7 +214,7 @@ chosen AS MATERIALIZED (
     SELECT l.id AS dead_letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
            l.attributes, s.id AS subscription_id, s.partitions, s.salt, r.body, r.body IS NOT NULL AS is_corrected
     FROM writer, jsonb_to_recordset(%(dead_letters)s::jsonb) AS r (id bigint, body jsonb)
-    CROSS JOIN LATERAL (SELECT * FROM jobs_deadletter WHERE id = r.id OFFSET 0) l
+    JOIN jobs_deadletter l ON l.id = r.id AND l.id = ANY (%(ids)s::bigint[])
     JOIN jobs_subscription s ON s.name = l.subscription_name
     WHERE NOT EXISTS {ledger.row_of("l.subscription_name", "l.event_id")}
 ),
@@ -251,7 +251,7 @@ def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[i
     """
     rows = [{"id": id_, "body": body} for id_, body in dead_letters.items()]
     with joining_whole_tables():
-        [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows)})
+        [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows), "ids": list(dead_letters)})
     return set(sent), [Partition(*each) for each in json.loads(partitions)]
 
 

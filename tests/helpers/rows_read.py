@@ -11,10 +11,14 @@ from django.db import connection
 from psycopg.pq import PipelineStatus
 
 HAS_PLAN = re.compile(r"\s*(--.*\s+)*(SELECT|WITH|INSERT|UPDATE|DELETE|CREATE TEMPORARY TABLE \w+ AS)\b")
+WORD = re.compile(r"\w+")
 # The statistics of a transaction also have the rows that an index scan has passed over, and those of triggers.
 FROM_TABLES = """
 SELECT coalesce(sum(pg_stat_get_xact_tuples_returned(oid)), 0)::bigint FROM pg_class
 WHERE relnamespace IN ('public'::regnamespace, pg_my_temp_schema()) AND relkind IN ('r', 'i')
+"""
+ABOUT_INDEX = """
+SELECT indrelid::regclass::text, pg_get_indexdef(indexrelid, 1, true) FROM pg_index WHERE indexrelid = %s::regclass
 """
 WITH_ITS_PARTS = """
 SELECT c.oid FROM pg_class c WHERE c.oid = ANY (%(tables)s::regclass[])
@@ -78,9 +82,20 @@ def _rows_of_steps(plan: dict[str, Any]) -> Iterator[int]:
     in_each_loop = sum(
         count for name, count in plan.items() if name == "Actual Rows" or name.startswith("Rows Removed")
     )
+    if "Index Cond" in plan and plan["Actual Loops"] > 1:
+        in_each_loop += _entries_passed_over(plan["Index Name"], plan["Index Cond"])
     yield round(in_each_loop * plan["Actual Loops"])
     for step in plan.get("Plans", ()):
         yield from _rows_of_steps(step)
+
+
+def _entries_passed_over(index: str, condition: str) -> int:
+    """Returns the table's size if a condition lacks the index's first column. No plan shows that it reads them all."""
+    cursor = psycopg.Cursor(connection.connection)
+    table, first_column = cursor.execute(ABOUT_INDEX, [index]).fetchone()
+    if set(WORD.findall(first_column)) <= set(WORD.findall(condition)):  # it may be an expression
+        return 0
+    return cursor.execute(f"SELECT count(*) FROM {table}").fetchone()[0]
 
 
 def _read_from_tables() -> int:
