@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from jobs.lib.database import execute, fetch_in_index_order, fetch_tuples, fetch_value
+from jobs.lib.database import fetch_in_index_order, fetch_tuples, fetch_value
 from jobs.queue import Partition
 
 # The first column of the indexes, equal to `Partition.number`. With the two columns themselves, the planner could take
@@ -68,10 +68,15 @@ OWN_TIME = """greatest(statement_timestamp(), least(
     (SELECT (m.body ->> 'run_after')::timestamptz FROM jobs_message m
      WHERE m.published_at = d.published_at AND m.id = d.message_id),
     (SELECT run_after FROM jobs_task_result r WHERE r.event_id = d.event_id)))"""
+# The order selects the index by key. With stale statistics, the planner could read all that is delayed instead.
 RELEASE_FOLLOWERS = f"""
 UPDATE jobs_delivery d SET visible_at = {OWN_TIME}
-WHERE hashtextextended(key, subscription_id) = ANY (%(key_hashes)s::bigint[]) AND delayed
+WHERE ctid = ANY (ARRAY(
+        SELECT ctid FROM jobs_delivery
+        WHERE hashtextextended(key, subscription_id) = ANY (%(key_hashes)s::bigint[]) AND delayed
+        ORDER BY hashtextextended(key, subscription_id)))
   AND first_received_at IS NULL AND visible_at > {OWN_TIME}
+RETURNING 1
 """  # noqa: S608
 HASH_KEYS = "SELECT array_agg(DISTINCT hashtextextended(key, %s)) FROM unnest(%s::text[]) AS key"
 
@@ -82,4 +87,5 @@ def release_followers(partition: Partition, keys: Sequence[str]) -> None:
     Batches give a task behind a long delay the end of that delay, and do so again if it is still behind one.
     """
     if keys:
-        execute(RELEASE_FOLLOWERS, {"key_hashes": fetch_value(HASH_KEYS, [partition.subscription, list(keys)])})
+        key_hashes = fetch_value(HASH_KEYS, [partition.subscription, list(keys)])
+        fetch_in_index_order(RELEASE_FOLLOWERS, {"key_hashes": key_hashes})

@@ -160,6 +160,7 @@ FOR_A_FEW = {
     "acknowledge": acknowledge,
     "dead-letter": dead_letter,
     "pass a key on": pass_a_key_on,
+    "release followers": release_followers,
     "send a few again": lambda: send_again(FEW),
     "find a task": lambda: task_store.find(f"failed-{COUNT}"),
     "find messages": lambda: message_log.find_messages([f"dead-{COUNT}", f"applied-{COUNT}"]),
@@ -177,7 +178,6 @@ FOR_ALL = {
     "discard": lambda: services.discard(selection=Selection(origin="shop"), now=database.now(), **BY_ALICE),
     "purge": purge,
     "count": count_and_check,
-    "release followers": release_followers,
     "cancel a task": lambda: cancel(f"scheduled-{COUNT}"),
     **{f"{name} all tasks": partial(act_on_tasks, action) for name, action in task_services.TASK_ACTIONS.items()},
 }
