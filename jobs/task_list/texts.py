@@ -10,7 +10,6 @@ from jobs.hooks import load_dead_letter_hooks
 from jobs.lib.masking import mask_positional
 from jobs.messages import replace_unstorable
 from jobs.tasks.call_keys import key_of
-from jobs.tasks.messages import import_task
 from jobs.tasks.options import options_of
 
 
@@ -32,6 +31,8 @@ def format_key(body: Mapping[str, Any]) -> str:
     Only its hash is stored. So it is worked out again, from the masked arguments.
     """
     try:
+        from jobs.tasks.messages import import_task  # noqa: PLC0415 (it needs django-tasks, which is optional)
+
         task = import_task(body["task"])
         option = options_of(task).one_at_a_time
         if isinstance(option, bool):
