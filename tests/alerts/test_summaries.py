@@ -207,7 +207,7 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
     text = " ".join(str(message.body).split())
     assert message.subject == "Your week: Ch. Montrose 2016 is reduced by 15%"
     assert "$170.00 at Merchant X, usually $200.00 (15% less)" in text
-    assert "$170.00, 13% above your price $150.00" in text
+    assert "$170.00 is 13% above your price $150.00" in text
     for outdated in ("$164.00", "$149.00", "$80.00", "YOUR ALERTS"):
         assert outdated not in text
 

@@ -16,7 +16,7 @@ from alerts.models import Alert
 from pricing.feeds import intake
 from pricing.feeds.credentials import create_key
 from pricing.listings import state
-from pricing.models import FeedKey, Listing, Wine
+from pricing.models import FeedKey, Listing
 from tests.helpers import cast
 from tests.helpers.corrections.shops import A, B, history, merge, move, offers, sell, shop, undo, work
 from tests.winecellar.cellars.test_pages import DETAILS
@@ -149,7 +149,9 @@ def test_a_visitors_link_from_before_the_merge_activates_the_alert():
 
 @pytest.mark.slow
 def test_bottles_follow_and_an_export_with_the_old_id_is_linked_to_the_wine_that_stays(alice):
-    alice.post(f"/cellar/add/{A}", DETAILS | {"vintage": Wine.objects.get(pk=A).vintage})
+    form = alice.get(f"/cellar/add/{A}").context["form"]
+    as_offered = {field: form.initial[field] for field in ("name", "producer", "vintage")}
+    alice.post(f"/cellar/add/{A}", DETAILS | as_offered)
     exported = b"".join(alice.get("/cellar/export"))
     assert A.encode() in exported
     correction = merge()
