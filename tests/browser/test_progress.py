@@ -39,6 +39,7 @@ def test_a_page_is_loaded_again_when_its_progress_is_gone(wait_through):
     expect(page.locator("body")).to_have_text("Done")
 
 
+@pytest.mark.expensive
 def test_a_part_is_replaced_by_its_result_and_the_message_above_it_stays(wait_through):
     part = '<p id="status" data-fresh="/part">Checking</p>'
     page = wait_through((200, f"Created {part}"), (200, part), (429, ""), (200, '<p id="status">Active</p>'))

@@ -58,7 +58,7 @@ def test_a_commit_is_announced_with_the_partitions_it_wrote(ears: psycopg.Connec
     assert len(notifications._parse(payload)) == 2, "one partition of each of its two subscriptions"
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_process_that_publishes_and_ends_notifies_the_workers(ears: psycopg.Connection) -> None:
     program = (
         "import django; django.setup()\n"

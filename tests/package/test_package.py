@@ -147,6 +147,7 @@ def test_data_is_in_the_users_folder_unless_told_otherwise(installed: Installed)
     assert Path(default).is_relative_to(installed.home)
 
 
+@pytest.mark.expensive
 def test_a_folder_that_cannot_be_written_is_refused(installed: Installed, tmp_path: Path) -> None:
     taken = tmp_path / "file"
     taken.touch()

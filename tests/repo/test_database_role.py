@@ -39,7 +39,7 @@ def test_a_role_that_is_no_superuser_is_told_before_the_first_test(limited_url, 
     assert done.returncode != 0
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_the_quick_tests_pass_over_a_server_that_they_cannot_use_and_say_so(tmp_path):
     other = f"postgres://vera@127.0.0.1:{CLOSED_PORT}/shop"
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}

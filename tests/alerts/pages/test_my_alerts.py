@@ -580,7 +580,7 @@ def test_the_target_of_a_paused_alert_changes_without_ending_the_pause(as_alice:
     assert asked_again() == []
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_deleted_alert_is_gone_from_the_list_and_can_be_brought_back_with_its_log(as_alice: Client) -> None:
     one, other = alert("150"), alert("140")
     Decision.objects.create(alert=one, event_id="evt_1", outcome="armed", reason="because")

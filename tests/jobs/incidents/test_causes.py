@@ -26,7 +26,7 @@ from tests.jobs.incidents.test_monitor import add_dead_letter
 MINUTE = timedelta(minutes=1)
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(site: WatchedSite, send: Any) -> None:
     send(*"abcdefgh")
     site.monitor_for(seconds=30)
@@ -266,7 +266,7 @@ def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page
     assert (late.state, late.acknowledged_by) == ("acknowledged", "dora")
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_resolved_incident_that_is_still_true_opens_again_after_its_usual_delay_and_says_so(
     site: WatchedSite, send: Any
 ) -> None:

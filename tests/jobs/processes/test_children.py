@@ -129,6 +129,7 @@ def test_what_a_task_has_started_ends_when_it_returns_and_when_its_worker_is_kil
     wait_until(lambda: not any(map(is_running, [program, *descendants])), what="all of the worker's processes end")
 
 
+@pytest.mark.expensive
 @pytest.mark.parametrize("flags", [[], ["--unsupervised"]], ids=["supervised", "unsupervised"])
 def test_a_second_ctrl_c_kills_the_tasks_and_gives_them_back(
     start: Start, file: str, processes: Processes, flags: list[str]

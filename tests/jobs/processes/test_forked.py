@@ -69,6 +69,7 @@ def test_it_ends_without_freeing_objects_which_would_copy_shared_memory(processe
     assert not any("freed" in line for line in lines)
 
 
+@pytest.mark.expensive
 def test_one_that_raises_says_why_and_ends_with_one(processes: Processes) -> None:
     lines = output_of(processes, "raise ValueError('no such vintage')")
     assert any("no such vintage" in line for line in lines)

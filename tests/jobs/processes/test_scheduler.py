@@ -48,6 +48,7 @@ def tokens() -> list[int]:
 LONG = {"SCHEDULE_ACT": "chunks", "SCHEDULE_CHUNKS": "10000"}  # long enough to be interrupted
 
 
+@pytest.mark.expensive
 def test_a_slot_runs_in_a_process_of_its_own_and_the_scheduler_stops_with_zero(
     schedule: Any, processes: Processes
 ) -> None:

@@ -70,6 +70,7 @@ def test_a_tasks_own_sigterm_is_no_excuse_before_or_during_a_stop(start: Start, 
     assert outcome(result) == ("FAILED", 1, [CalledProcessError])
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("every_process", [True, False])
 def test_a_stop_ends_the_program_of_a_job_and_uses_no_attempt(schedule: Any, processes: Processes, every_process: bool):

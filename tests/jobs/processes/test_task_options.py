@@ -35,6 +35,7 @@ def test_a_tasks_own_time_limit_replaces_a_longer_or_shorter_one_of_its_backend(
     assert outcome(patient) == ("SUCCESSFUL", 1, [])
 
 
+@pytest.mark.expensive
 def test_tasks_that_are_claimed_ahead_begin_by_priority(start: Start, file: str) -> None:
     chosen = [number * 7 % 5 - 2 for number in range(300)]
     with transaction.atomic():

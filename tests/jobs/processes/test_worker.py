@@ -25,6 +25,7 @@ def left(name: str = "strict") -> int:
     return int(rows(sql, name)[0][0])
 
 
+@pytest.mark.expensive
 def test_an_idle_worker_handles_what_is_published_and_stops_with_zero_when_told(
     send: Any, processes: Processes
 ) -> None:

@@ -110,6 +110,7 @@ def test_the_queues_migrations_can_be_undone_and_applied_again(project, target):
         assert "Hello, migration" in manage("run_worker", "--until-empty")
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("way", WITHOUT_MIGRATIONS)
 def test_tests_without_migrations_run_tasks(project, way):

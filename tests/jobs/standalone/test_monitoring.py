@@ -91,6 +91,7 @@ def assert_forked_without_sharing(log: str, telemetry: Telemetry) -> None:
     assert len(telemetry.connections) >= 3, "the supervisor, the worker and a child have sent"
 
 
+@pytest.mark.expensive
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("set_up", ["sentry_with_log_events", "sentry_without_logging"])
 def test_sentry_gets_each_failed_attempt_once_under_the_tasks_name(

@@ -58,6 +58,7 @@ def test_a_claim_ahead_goes_by_priority_then_by_age_and_passes_no_retry() -> Non
     assert [message.event_id for message in claim.messages] == [ids[2], ids[4], ids[5], ids[1]]
 
 
+@pytest.mark.cases(4)
 @pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("priority", [0, 5])

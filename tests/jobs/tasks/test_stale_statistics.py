@@ -58,10 +58,10 @@ def fill_overrated():
 
 
 IN_CI = {
-    "of empty tables": fill_unseen,
     "of other rows, and then of none": partial(fill_after_analysis, believed_empty=TABLES),
 }
 FURTHER = {
+    "of empty tables": fill_unseen,
     "of a few other rows": fill_after_analysis,
     "true": fill_and_analyze,
     "of far more rows": fill_overrated,

@@ -54,6 +54,7 @@ def test_loads_the_whole_catalogue(loaded):
     assert Alert.objects.count() == loaded.alerts == sum(map(len, catalogue.alerts().values()))
 
 
+@pytest.mark.expensive
 def test_its_exchange_rates_are_not_out_of_date(loaded):
     assert list(find_old_rates(NOW, alert_currencies=list)) == []
 

@@ -47,7 +47,7 @@ def manage(*command: str, folder: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.expensive
 def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(tmp_path: Path) -> None:
     (tmp_path / "mine.py").write_text(OVERRIDES)
     names = [*settings.DERIVED_DEFAULTS, "SECRET_KEY", "SECRET_KEY_FALLBACKS"]
@@ -83,7 +83,7 @@ def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(
 
 
 @pytest.mark.cases(1)
-@pytest.mark.slow
+@pytest.mark.expensive
 @pytest.mark.parametrize(
     ("override", "expected"),
     [

@@ -92,6 +92,7 @@ def test_stopping_sends_no_signal_to_the_program_that_has_the_id_now(cluster, by
     assert bystander.poll() is None
 
 
+@pytest.mark.expensive
 def test_a_postgres_on_another_folder_that_has_the_id_now_is_left_alone(cluster):
     other = Cluster(name="other")
     other.start()

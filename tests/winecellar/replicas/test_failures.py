@@ -58,6 +58,7 @@ def test_a_replica_that_is_down_is_tried_once_and_then_left_alone(
     assert unused_because() == ""
 
 
+@pytest.mark.expensive
 def test_a_replica_that_was_restarted_is_met_with_a_new_connection(
     replica: Standby, stranger: Client, look: Look
 ) -> None:
@@ -102,6 +103,7 @@ def test_a_page_falls_back_to_the_primary_when_the_replicas_schema_is_old(
     assert unused_because() == "ProgrammingError"
 
 
+@pytest.mark.expensive
 def test_an_error_of_the_primary_is_not_held_against_the_replica(
     replica: Standby, as_alice: Client, look: Look, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -46,6 +46,7 @@ def manage(*arguments):
     return output.getvalue()
 
 
+@pytest.mark.expensive
 def test_no_retry_is_lost(lagging):
     names = [f"task {number}" for number in range(8)]
     examples.broken.update(names)

@@ -190,6 +190,7 @@ def test_an_operator_follows_a_requested_shop_and_its_list_takes_over(open_shop,
     assert (Merchant.objects.get().name, public_prices()) == ("The Corner", [20, 20])
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("what", ["page", "host"])
 def test_an_operators_stop_stays(site, what):
     url = show(site, offer())

@@ -96,6 +96,7 @@ def test_a_bottle_still_sells_out_during_a_lapse_and_its_return_is_emailed(site,
     assert bottle.shows(page(heading="Figeac")) == ["sold out"], "a category has taken its place"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("way", ["shop", "private"])
 def test_one_size_lapses_alone(site, way):
     standard, magnum = offer(name="75cl"), offer("320", name="Magnum")

@@ -155,6 +155,7 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
         assert {size: str(price) for size, price in prices} == {750: "20.50", 1500: "45.00"}
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("system", "path"), [("feed", "/google.xml"), ("shopify", ""), ("woocommerce", "")])
 def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(

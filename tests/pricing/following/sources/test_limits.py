@@ -136,7 +136,7 @@ def test_a_check_waits_in_the_queue_as_long_as_the_shop_asks(site, retry_after, 
     assert before + wait <= timezone.now() + waits_for() <= timezone.now() + wait + timedelta(seconds=2)
 
 
-@pytest.mark.cases(2)
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("shop", "list_page"), LISTS)
 @pytest.mark.parametrize("answer", [refusal(), refusal(500, "")], ids=["refused", "failing"])

@@ -333,6 +333,7 @@ def test_a_page_that_left_the_sitemap_is_read_while_it_sells_and_then_forgotten(
     assert (source.error, set(quoted()), SitemapPage.objects.count()) == ("", {"wn_1"}, 1)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "requests", "reason"),
