@@ -13,9 +13,11 @@ from psycopg.pq import PipelineStatus
 HAS_PLAN = re.compile(r"\s*(--.*\s+)*(SELECT|WITH|INSERT|UPDATE|DELETE|CREATE TEMPORARY TABLE \w+ AS)\b")
 WORD = re.compile(r"\w+")
 # The statistics of a transaction also have the rows that an index scan has passed over, and those of triggers.
+# Subscriptions are few, but their indexes have the dead entries of all earlier tests.
 FROM_TABLES = """
 SELECT coalesce(sum(pg_stat_get_xact_tuples_returned(oid)), 0)::bigint FROM pg_class
 WHERE relnamespace IN ('public'::regnamespace, pg_my_temp_schema()) AND relkind IN ('r', 'i')
+  AND NOT starts_with(relname, 'jobs_subscription')
 """
 ABOUT_INDEX = """
 SELECT indrelid::regclass::text, pg_get_indexdef(indexrelid, 1, true) FROM pg_index WHERE indexrelid = %s::regclass

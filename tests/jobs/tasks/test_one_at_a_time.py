@@ -237,7 +237,8 @@ def test_a_key_is_shown_without_secrets(monkeypatch, option, shown):
     def log_in(account, password): ...
 
     log_in.__qualname__ = "log_in"
-    monkeypatch.setattr(texts, "import_task", lambda path: task(task_options(one_at_a_time=option)(log_in)))
+    declared = task(task_options(one_at_a_time=option)(log_in))
+    monkeypatch.setattr("jobs.tasks.messages.import_task", lambda path: declared)
     assert texts.format_key({"task": "log_in", "args": [7], "kwargs": {"password": "1234"}}) == shown
 
 
