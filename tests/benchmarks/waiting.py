@@ -25,7 +25,7 @@ KINDS = ("behind_a_key", "delayed", "retries", "paused", "dead_letters")
 FEW = 10
 SETTLE_SECONDS = 300
 HAS_WORK = """
-SELECT FROM jobs_delivery d JOIN jobs_subscription s ON s.id = d.subscription_id
+SELECT d.id FROM jobs_delivery d JOIN jobs_subscription s ON s.id = d.subscription_id
 WHERE s.paused_at IS NULL AND NOT d.delayed AND d.lease_token IS NULL LIMIT 1
 """
 WAL_POSITION = "SELECT (pg_current_wal_lsn() - '0/0')::float8"
