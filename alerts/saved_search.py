@@ -56,7 +56,8 @@ class SavedSearch:
     @classmethod
     def from_json(cls, stored: dict[str, Any]) -> SavedSearch:
         low = Decimal(stored["low"]) if "low" in stored else None
-        return cls(**stored | {"low": low})
+        values: dict[str, Any] = {**stored, "low": low}
+        return cls(**values)
 
     def to_json(self) -> dict[str, Any]:
         """Leaves out the empty fields, and the wish, which has its own column."""

@@ -21,13 +21,14 @@ class LongSelect(forms.Select):
     """Renders hundreds of options at once. Django's widget renders a template for each, which takes 0.1 s."""
 
     def render(self, name: str, value: Any, attrs: dict[str, Any] | None = None, renderer: Any = None) -> SafeString:
-        options = _render_options(tuple(self.choices), value)
+        choices = tuple((code, str(label)) for code, label in self.choices)
+        options = _render_options(choices, value)
         attributes = self.build_attrs({**self.attrs, "name": name}, attrs)
         return format_html("<select{}>{}</select>", flatatt(attributes), options)
 
 
 @lru_cache(maxsize=32)
-def _render_options(choices: tuple[tuple[Any, Any], ...], chosen: str | None) -> SafeString:
+def _render_options(choices: tuple[tuple[str, str], ...], chosen: str | None) -> SafeString:
     options = ((code, " selected" if code == chosen else "", label) for code, label in choices)
     return format_html_join("", '<option value="{}"{}>{}</option>', options)
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
-from typing import Any
+from typing import Any, cast
 
 OPERATION = "queue.process"  # Sentry's name for the work of a consumer
 
@@ -25,12 +25,11 @@ def task_span(task: str) -> AbstractContextManager[object]:
     """Wraps an attempt in a span, and names all events of the current context after its task. Needs a client."""
     sdk = sys.modules["sentry_sdk"]
     sdk.get_current_scope().set_transaction_name(task, source="task")
-    span: AbstractContextManager[object]
     if hasattr(sdk, "start_transaction") and client().options.get("trace_lifecycle") != "stream":
         span = sdk.start_transaction(name=task, op=OPERATION, source="task")
     else:
         span = sdk.traces.start_span(name=task, attributes={"sentry.op": OPERATION})
-    return span
+    return cast("AbstractContextManager[object]", span)
 
 
 def report(error: BaseException, name: str, details: Mapping[str, object]) -> None:

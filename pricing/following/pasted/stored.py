@@ -51,12 +51,15 @@ def load_reading(stored: Json) -> Reading:
 
 
 def load_pin(stored: Json) -> Pin:
-    return Pin(**stored | {"reading": load_reading(stored["reading"]), "variant": _load_variant(stored["variant"])})
+    loaded: Json = {"reading": load_reading(stored["reading"]), "variant": _load_variant(stored["variant"])}
+    return Pin(**stored | loaded)
 
 
 def load_bottle(stored: Json) -> PageBottle:
-    return PageBottle(**stored | {"vintage": stored["vintage"] and Vintage(**stored["vintage"])})
+    loaded: Json = {"vintage": stored["vintage"] and Vintage(**stored["vintage"])}
+    return PageBottle(**stored | loaded)
 
 
 def _load_variant(stored: Json) -> Variant:
-    return Variant(**stored | {"price": stored["price"] and Decimal(stored["price"])})
+    loaded: Json = {"price": stored["price"] and Decimal(stored["price"])}
+    return Variant(**stored | loaded)

@@ -49,7 +49,8 @@ def add_notes(*, cellar: Cellar, notes: Iterable[NoteDetails], now: datetime) ->
 
 def rate_wine_of(*, cellar: Cellar, bottle: Bottle, rating: int, in_stars: bool, now: datetime) -> None:
     """Adds today's rating of a wine, unless it repeats the last. Raises CellarRefusedError if the diary is full."""
-    wine_and_day = describe_wine_of(bottle) | {"on": timezone.localdate(now)}
+    wine_and_day = describe_wine_of(bottle)
+    wine_and_day["on"] = timezone.localdate(now)
     last = cellar.entries.filter(author=cellar.author_id, **wine_and_day).first()
     if last is None or last.rating != rating:
         add_note(cellar=cellar, details=NoteDetails(**wine_and_day, rating=rating, in_stars=in_stars), now=now)

@@ -75,10 +75,11 @@ def measure_database_disk() -> Space | None:
     """Returns None if the disk is on another host and DATABASE_DISK does not give its size."""
     if folder := find_database_folder():
         return measure_folder(folder)
-    if settings.DATABASE_DISK is None:
+    size = settings.DATABASE_DISK
+    if not isinstance(size, int):
         return None
-    used = min(fetch_value(DATABASE_BYTES), settings.DATABASE_DISK)
-    return Space(used, settings.DATABASE_DISK - used)
+    used = min(fetch_value(DATABASE_BYTES), size)
+    return Space(used, size - used)
 
 
 def database_disk_is_full() -> bool:
