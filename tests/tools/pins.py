@@ -11,27 +11,29 @@ from tempfile import TemporaryDirectory
 from tests import ROOT
 
 UV = Path(sys.executable).with_name("uv")
-DEPLOYED, DJANGO_6 = "requirements.txt", "requirements/django-6.1.txt"
+TESTED = "requirements/dev.txt"
+DEPLOYED = "requirements.txt"
+DJANGO_6 = "requirements/django-6.1.txt"
 DEPLOYED_EXTRAS = ["--extra=channels", "--extra=stripe", "--extra=tracing"]
-# What each file pins. The first one decides which versions the others take. The extra “labels” is in no other file,
-# since some platforms have no wheels for it.
+# What each file pins. The first one decides which versions the others take, so that we ship what we test. The extra
+# “labels” is in no other file, since some platforms have no wheels for it.
 FILES = {
+    TESTED: ["pyproject.toml", *DEPLOYED_EXTRAS, "--extra=demo", "--group=dev"],
     DEPLOYED: ["pyproject.toml", *DEPLOYED_EXTRAS],
     "requirements/demo.txt": ["pyproject.toml", "--extra=demo"],
     "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
-    "requirements/dev.txt": ["pyproject.toml", *DEPLOYED_EXTRAS, "--extra=demo", "--group=dev"],
     "requirements/uv.txt": ["--group=install"],
     DJANGO_6: ["--group=django-6", "--no-deps"],
 }
 PIN = re.compile(r"^(?P<name>[A-Za-z0-9._-]+)(?:\[.*?\])?==(?P<version>[^\s;\\]+)", re.MULTILINE)
 
 
-def compile_pins(name: str, to: Path) -> None:
+def compile_pins(name: str, to: Path, *, as_tested: bool = False) -> None:
     """Writes the newest versions that fit together. Raises CalledProcessError, with uv's own words in `stderr`."""
     options = ["--upgrade", "--universal", "--generate-hashes", "--no-strip-extras"]
     options.append(f"--python-version={'3.12' if name == DJANGO_6 else '3.11'}")
     options.append("--fork-strategy=fewest")  # the same Django for every Python
-    constraints = [] if name in (DEPLOYED, DJANGO_6) else ["-c", DEPLOYED]
+    constraints = ["-c", TESTED] if as_tested else []
     command = [UV, "pip", "compile", "-q", "--no-header", "--no-emit-index-url", *options, *constraints]
     subprocess.run([*command, *FILES[name], "-o", to], cwd=ROOT, check=True, stderr=subprocess.PIPE)
 
@@ -53,7 +55,7 @@ def read_pins(path: Path) -> dict[str, str]:
 def main() -> int:
     for name in FILES:
         try:
-            compile_pins(name, ROOT / name)
+            compile_pins(name, ROOT / name, as_tested=name not in (TESTED, DJANGO_6))
         except subprocess.CalledProcessError as error:
             print(error.stderr.decode(), file=sys.stderr)
             return 1
