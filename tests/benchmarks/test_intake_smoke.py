@@ -38,8 +38,9 @@ def test_a_burst_is_drained_and_the_search_for_its_limit_ends_when_requests_wait
 
 
 def test_only_the_alerts_that_can_be_met_send_the_emails_that_are_timed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(traffic, "WINES", 4_000)  # a wine's second price would end its sale before the email is sent
     monkeypatch.setattr(intake, "EMAIL_ALERTS", 800)
-    delays = intake.email(scale=0.01)
+    delays = intake.email(scale=0.02)
     assert [name for name in delays if delays[name]] == ["single", "lists", "tenfold"]
     targets = "SELECT DISTINCT alert.target FROM alerts_notification JOIN alerts_alert alert ON alert.id = alert_id"
     assert server.execute(targets, site.DATABASE) == [(101,)]
