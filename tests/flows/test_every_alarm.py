@@ -125,7 +125,7 @@ def a_price_waits_longer(site, request):
 
 @opens("queue-growing")
 def more_arrives_than_is_handled(site, request):
-    site.pace = 20
+    site.pace = 10  # of about 20 for each of the two partitions
     for _ in range(14):
         site.publish_prices(40, wines=40)
         site.run_for(STEP)
@@ -468,7 +468,8 @@ def test_a_hot_partition_of_two_is_named_everywhere_also_when_it_is_late(site, r
     site.run_for(2 * MINUTE, MINUTE)
     assert site.emails[-1].subject == "price-history is late"
     assert f"  hot partition {part}: 858 waiting" in status()
-    assert f"WARN  partition-hot, {name}: This partition has 858 of the 858" in status()
+    below_the_problem = status().partition("PAGE  queue-late, price-history: ")[2]
+    assert f"\n        partition-hot, {name}: This partition has 858 of the 858" in below_the_problem
     partitions = json.loads(status("--json"))["subscriptions"]["price-history"]["partitions"]
     assert [each["partition"] for each in partitions if each["hot"]] == [part]
     assert f'jobs_incident_open_seconds{{alarm="partition-hot",subject="{name}"' in exported(site)
