@@ -84,7 +84,7 @@ def _format_history(history: EventHistory) -> Iterator[str]:
             yield "  Only the first ones are shown."
     if history.follow_ups:
         total = f"more than {history.counted}" if history.more else str(history.counted)
-        yield from ("", f"Follow-up messages: {total}, of which {len(history.follow_ups)} are shown")
+        yield from ("", f"Follow-up messages: {len(history.follow_ups)} of {total}")
         for follow_up in history.follow_ups:
             published = _format_time(follow_up.published_at)
             yield f"  {follow_up.event_id} {follow_up.task or follow_up.type}, key {follow_up.key}, {published}"

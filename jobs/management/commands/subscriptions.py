@@ -96,13 +96,14 @@ class Command(QueueCommand):
 
     def _show(self) -> None:
         by_name = {metrics.name: metrics for metrics in read_subscriptions(database.now())}
+        name_width = max(map(len, by_name), default=0)
         for s in Subscription.objects.order_by("name"):
             metrics = by_name[s.name]
             age = f"oldest {span(metrics.age)}" if metrics.depth else "empty"
             limits = ", ".join(f"{field} {value}" for field in LIMITS if (value := getattr(s, field)) is not None)
             partitions = count_of(s.partitions, "partition")
             self.stdout.write(
-                f"{s.name:<23} {'paused' if s.paused_at else 'active':<8}{metrics.depth:>9} waiting  "
+                f"{s.name:<{name_width}}  {'paused' if s.paused_at else 'active':<8}{metrics.depth:>9} waiting  "
                 f"{metrics.total('in_flight'):>6} in flight  {age:<16}{partitions:>15}  {limits}"
             )
 
