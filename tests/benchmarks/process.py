@@ -132,6 +132,8 @@ class Workers:
         return pages * os.sysconf("SC_PAGE_SIZE") / 1e6
 
     def stop(self) -> None:
+        """Also ends children in other process groups, which would connect to the next case's database."""
+        family = list(_trees(*(process.pid for process in self._processes if process.poll() is None)))
         for number, wait in ((signal.SIGTERM, 5.0), (signal.SIGKILL, 5.0)):
             for process in self._processes:
                 if process.poll() is None:
@@ -139,6 +141,9 @@ class Workers:
             deadline = time.monotonic() + wait
             while any(p.poll() is None for p in self._processes) and time.monotonic() < deadline:
                 time.sleep(0.02)
+        for pid in family:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
         self._errors.close()
 
 
