@@ -45,6 +45,7 @@ from tests.helpers.purchases.provider import provider
 from tests.helpers.purchases.shipping import paid
 from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.deployment.disk.alarms import record_samples
+from winecellar.purchases.models import new_reference
 
 __all__ = ["disk", "provider", "site", "unclear"]
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events]
@@ -396,7 +397,7 @@ def a_restore_loses_a_cancellation(site, request):
 @opens("payment-without-order")
 def a_payment_has_no_order(site, request):
     provider = request.getfixturevalue("provider")
-    restores.charge(provider, restores.new_reference())
+    restores.charge(provider, new_reference())
     webhooks.send(provider.bank.events[-1])
     site.run_for(STEP)
 
