@@ -49,6 +49,17 @@ FILE_SHRUNKEN = (
     " stock. If the same shorter list keeps coming, we accept it as complete."
 )
 FILE_PARTIAL = "The shop has sent only a part of its list. These prices count, and no offer ends for being missing."
+EXPORT_OF_FOLLOWED_SHOP = (
+    "We follow your shop, so you don’t need to send its export. We are reading the shop now, and its prices count."
+)
+EXPORT_LACKS_TAX = (
+    "Your shop shows other prices than you have entered, probably because of VAT. An export has only the entered"
+    " prices, so please ask us to follow your shop instead."
+)
+PRICE_READ_FROM_SHOP = "Your shop’s visitors may see another price, or none, so we are reading it from your shop."
+PRICE_MAY_LACK_TAX = (
+    "Your shop’s visitors may see another price, so we didn’t publish this one. Ask us to follow your shop."
+)
 YEARS_DISAGREE = (
     "Rows with one year in the name and another in the vintage field: {count:,}. "
     "For example, “{title}” has the vintage {field}, and we list it as {taken}. Please correct the wrong year."
@@ -140,6 +151,7 @@ KEPT_REASONS = {
     "no currency": "The price was not published, because its currency is unknown.",
     "gone": "The price was not published, because the merchant no longer sells this product.",
     "retired": "The price was not published, because we no longer list this wine.",
+    "tax unclear": "The price was not published, because the shop’s visitors may see another one.",
 }
 HELD_RELEASED = "Released {price}."
 HELD_REJECTED = "Rejected {price}."

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, replace
 from datetime import datetime
@@ -29,9 +29,11 @@ from pricing.catalogues import completeness, corrected_columns, diff, leases, mi
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
+from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
+from pricing.listings import list_checks, shop_products, shown_prices
 from pricing.listings import services as listings_services
 from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
@@ -176,11 +178,15 @@ def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader
 
 
 def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> None:
-    """Notes in the file's settings whether it corrects the last one, and the first question that is still open."""
+    """Notes in the file's settings whether it corrects the last one, its first open question, and what it lacks."""
     assert file.settings is not None
     file.sheets = reader.sheets()
     file.settings["correction"] = corrected_columns.is_correction(file, reader.last_file)
     file.settings["question"] = next((question for sheet in file.sheets for question in sheet["questions"]), "")
+    if file.is_sent and file.has_format(Format.WOOCOMMERCE_TEXT):
+        shop = shown_prices.load_evidence(file.merchant)
+        file.settings["partial"] = shop.has_list
+        file.settings["lacks_tax"] = shop.shows_other_prices
 
 
 def _was_unfinished_first_import(last: CatalogueFile | None) -> bool:
@@ -322,7 +328,7 @@ def _record(
     known_details = listings_services.find_unchanged(file.merchant_id, unchanged)
     prices: list[ListedPrice] = []
     rejected: list[RejectedRow] = []
-    digests, row_names = {}, {}
+    digests = {}
     for row in chunk:
         raw = rows[row.n]
         listed = _interpret(raw, known_details.get(raw.source_id), interpreter, file.as_of)
@@ -334,13 +340,16 @@ def _record(
         else:
             prices.append(listed)
             digests[raw.source_id] = row.digests
-            row_names[raw.source_id] = RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
+    raws = {raw.source_id: raw for raw in rows.values()}
+    prices, doubted = _settle_shop_products(file, prices, raws, now)
+    rejected += doubted
+    problems.add("taken", [rejection_problem(row, raws[row.source_id]) for row in doubted])
     results = listings_services.record_prices(
         merchant=file.merchant,
         prices=prices,
         attributes={"catalogue_file": str(file.pk)},
         digests=digests,
-        row_names=row_names,
+        row_names={price.source_id: _read_row_name(raws[price.source_id]) for price in prices},
         remaining=[each.source_id for each in rejected],
         in_file=partial(staging.find_listed, file.stage),
         is_whole_list=file.is_complete,
@@ -352,12 +361,27 @@ def _record(
     )
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)
     details = {price.source_id: price.listed for price in prices}
-    raws = {raw.source_id: raw for raw in rows.values()}
     unmatched = [result.source_id for result in results if result.kept is KeptReason.UNMATCHED]
     by_id = {each: unmatched_problem(unmatched_reason(details[each]), raws[each]) for each in unmatched}
     problems.add("taken", by_id.values())
     problems.add("wines", [by_id[each] for each in _find_matched_before(file, unmatched)])
     return Counter(map(_count_name, results)) + Counter(rejected=len(rejected))
+
+
+def _read_row_name(raw: RawRow) -> RowName:
+    return RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
+
+
+def _settle_shop_products(
+    file: CatalogueFile, prices: Sequence[ListedPrice], raws: Mapping[str, RawRow], now: datetime
+) -> tuple[list[ListedPrice], list[RejectedRow]]:
+    """Finds the listings of a shop system's rows. Returns the prices that visitors see, and the rows in doubt."""
+    listings = shop_products.find_for_file(file.merchant, prices, partial(staging.find_listed, file.stage), now=now)
+    settled = shown_prices.settle(file.merchant, prices, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
+    shown_prices.ask_list(file.merchant, settled, listings, now=now)
+    reason = labels.PRICE_READ_FROM_SHOP if settled.has_list else labels.PRICE_MAY_LACK_TAX
+    doubted = [RejectedRow(raws[each.source_id].line, "price", reason, each.source_id) for each in settled.doubted]
+    return settled.prices, doubted
 
 
 def _find_matched_before(file: CatalogueFile, unmatched: Sequence[str]) -> list[str]:
@@ -427,9 +451,17 @@ def _find_absent(file: CatalogueFile) -> None:
             CatalogueRemark.objects.filter(file=file, kind=Kind.ABSENT).delete()
         found = 0
         if file.is_complete:
-            found = staging.add_absent(file.stage, file.merchant_id, after=file.absent_done)
+            found = staging.add_absent(
+                file.stage, file.merchant_id, after=file.absent_done, is_whole_shop=_is_whole_shop(file)
+            )
         file.absent = file.absent_done + found
         file.save(update_fields=["absent", "absent_done"])
+
+
+def _is_whole_shop(file: CatalogueFile) -> bool:
+    """Returns whether the file is a followed WooCommerce shop's list. Of a Shopify shop, we may follow only a part."""
+    assert file.settings is not None
+    return not file.is_sent and file.settings["file"]["format"] == Format.WOOCOMMERCE_JSON
 
 
 def _process_absent(file: CatalogueFile, now: datetime) -> None:
@@ -481,6 +513,8 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         leases.renew(file)
         if file.is_complete:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
+        if file.is_sent and file.is_partial:
+            list_checks.ask_for_check(file.merchant, now=now)
         if remark := describe_disagreements(file.merchant_id):
             file.settings = {**(file.settings or {}), "years_remark": remark}
             file.save(update_fields=["settings"])

@@ -7,6 +7,7 @@ import json
 import re
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime
+from decimal import Decimal
 
 from pricing import labels
 from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available, read_quantity
@@ -19,13 +20,13 @@ from pricing.catalogues.readers.prices import (
     read_currency,
     read_price,
 )
-from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow, RejectedRow
+from pricing.catalogues.readers.rows import AS_ENTERED, AS_SHOWN, FROM_OPTION, PER_BOTTLE, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.models import CatalogueFile
 from pricing.money.number_format import NumberStyle
 from pricing.names import keys
 from pricing.names.bottle_sizes import Packing
-from pricing.names.listed import ListedPrice, read_listing
+from pricing.names.listed import ListedPrice, PricePair, read_listing
 
 # Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
 READER_VERSION = 8
@@ -107,4 +108,15 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         in_stock=in_stock,
         offer_details={name: getattr(raw, name) for name in DETAILS_IN_FILES},
         quantity=read_quantity(raw.availability),
+        system_id=raw.system_id,
+        handle=raw.handle,
+        pair=_make_pair(price, raw.price_as),
     )
+
+
+def _make_pair(price: Decimal | None, price_as: str) -> PricePair | None:
+    if price and price_as == AS_ENTERED:
+        return PricePair(entered=price)
+    if price and price_as == AS_SHOWN:
+        return PricePair(shown=price)
+    return None

@@ -36,7 +36,7 @@ ADD_ABSENT = """
 INSERT INTO {table} (n, line, source_id, title)
 SELECT -(%(after)s + row_number() OVER (ORDER BY l.source_id)), 0, l.source_id, ''
 FROM pricing_listing l
-WHERE l.merchant_id = %(merchant)s AND l.in_file
+WHERE l.merchant_id = %(merchant)s AND (l.in_file OR %(is_whole_shop)s AND l.system_id <> '' AND l.price IS NOT NULL)
   AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
 """
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
@@ -144,13 +144,14 @@ def count_rows(table: str) -> int | None:
     return int(fetch_value(_sql("SELECT count(*) FROM {table} WHERE n > 0", table)))
 
 
-def add_absent(table: str, merchant_id: str, *, after: int) -> int:
+def add_absent(table: str, merchant_id: str, *, after: int, is_whole_shop: bool) -> int:
     """Adds the listings of earlier files that this one does not have. Returns their number.
 
-    `after` is how many were processed before: the new ones are numbered from there.
+    `after` is how many were processed before: the new ones are numbered from there. If the file `is_whole_shop`, the
+    products on sale that only webhooks have brought can be absent too.
     """
     execute(_sql("DELETE FROM {table} WHERE n < 0", table))
-    return execute(_sql(ADD_ABSENT, table), {"merchant": merchant_id, "after": after})
+    return execute(_sql(ADD_ABSENT, table), {"merchant": merchant_id, "after": after, "is_whole_shop": is_whole_shop})
 
 
 def find_gone_lots(table: str, merchant_id: str) -> list[str]:

@@ -164,11 +164,17 @@ class Transfer:
                 is_divided=key in other_terms or self._keeps_prices(source_side, record),
                 earlier=record,
                 earlier_at=self.correction.created_at,
-                moving_ids={listing.source_id for listing in self.listings if listing.merchant_id == key.merchant_id},
+                moving_ids=self._list_moving_ids(key.merchant_id),
             )
             if key in moving or shop.event_ids:
                 shops.append(shop)
         return shops
+
+    def _list_moving_ids(self, merchant_id: str) -> set[str]:
+        """Returns the IDs under which a shop's moving listings have sent their prices."""
+        listings = [listing for listing in self.listings if listing.merchant_id == merchant_id]
+        system_ids = {listing.system_id for listing in listings if listing.system_id}
+        return system_ids | {listing.source_id for listing in listings}
 
     def _find_moving_keys(self, source: WineAtShops, with_prices: set[ShopKey]) -> set[ShopKey]:
         """Returns the shops and terms of the listings that move, and of all that a merge or an undo moves too."""

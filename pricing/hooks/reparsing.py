@@ -50,7 +50,7 @@ def reparse(raw_body_id: int) -> ReparsedBody:
             return ReparsedBody(listings_services.observations_of(raw.merchant, [price]))
         if raw.source in WEBHOOKS:
             update = intake.read(request)
-            return ReparsedBody(listings_services.observations_of(raw.merchant, update.prices), update)
+            return ReparsedBody(intake.observations_of(raw.merchant, update), update)
         media_type = raw.headers.get("content-type", JSON).partition(";")[0].strip().lower()
         batches = formats.read(media_type, raw.headers, request.body, merchant_id=raw.merchant.pk, now=raw.received_at)
     except UnknownTopicError:

@@ -17,11 +17,11 @@ from types import SimpleNamespace
 from typing import ParamSpec
 
 from django.db import transaction
-from django.db.models import F, Q
+from django.db.models import Q
 
-from jobs.lib.database.schemas import take_lock
 from pricing import labels
 from pricing.constants import CURRENCIES
+from pricing.events import CORRECTION_ATTRIBUTE
 from pricing.listings import identify, state, wine_offers, wine_store
 from pricing.listings.same_rows import RowName, may_be_other_lot
 from pricing.listings.shop_listings import FindInFile
@@ -33,7 +33,7 @@ from pricing.listings.state import (
     column_values,
     listing_details,
 )
-from pricing.listings.wine_offers import EndedListing
+from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
 from pricing.listings.years import settle_years
 from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching
@@ -57,6 +57,7 @@ class KeptReason(StrEnum):
     NO_CURRENCY = "no currency"  # neither the price nor the merchant has one
     GONE = "gone"  # the merchant no longer sells it
     RETIRED = "retired"  # we no longer list the wine
+    TAX_UNCLEAR = "tax unclear"  # visitors may see another price: see shown_prices.py
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +111,7 @@ def record_prices(
     """Updates a merchant's listings and records their prices. Returns the results in the same order.
 
     `prices` has each listing once.
-    `removed` is a source ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
+    `removed` is a system ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
     since `removed_at`, except for those in `prices`. Their results follow at the end.
     `digests` and `row_names` have those of a catalogue file's rows, by source ID.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
@@ -161,11 +162,12 @@ def record_prices(
             and new.source_id not in no_arrivals
             and _is_newly_listed(listings[new.source_id], before[new.source_id])
         ]
+        ordered = wine_offers.order_observations(merchant, observations, row_numbers)
         outcomes = record_observations(
             merchant=merchant,
-            observations=wine_offers.order_observations(merchant, observations, row_numbers),
+            observations=wine_offers.prefer_cheaper_products(merchant, ordered, to_record, listings),
             attributes=attributes,
-            own_attributes=[{"listing": new.source_id} for new in to_record],
+            own_attributes=[_event_attributes(new) for new in to_record],
             trusted=is_correction,
             newly_listed=newly_listed,
             now=now,
@@ -173,6 +175,12 @@ def record_prices(
     recorded = {new.source_id: outcome for new, outcome in zip(to_record, outcomes, strict=True)}
     results = [ListingResult(new.source_id, recorded.get(new.source_id), kept.get(new.source_id)) for new in prices]
     return results + [ListingResult(source_id, None, KeptReason.GONE) for source_id in gone]
+
+
+def _event_attributes(new: ListedPrice) -> dict[str, str]:
+    if new.is_restated:
+        return {"listing": new.source_id, CORRECTION_ATTRIBUTE: "tax"}
+    return {"listing": new.source_id}
 
 
 def _find_retagged(changed: Iterable[Listing], before: Mapping[str, ColumnValues]) -> set[str]:
@@ -258,7 +266,7 @@ def _find_without_price(
     listings: Iterable[Listing], at: datetime, reason: str, *, is_lapse: bool
 ) -> list[EndedListing]:
     return [
-        EndedListing(each.wine_id, each.terms, at, reason, is_lapse)
+        EndedListing(each.wine_id, each.terms, at, reason, is_lapse, ShopProduct.of(each))
         for each in listings
         if each.wine_id and each.price is None
     ]
@@ -270,7 +278,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
         rows = Listing.objects.select_for_update(of=("self",)).select_related("merchant", "wine")
         listing = rows.get(pk=listing_id)
         old_wine_id, old_terms = listing.wine_id, listing.terms
-        wines = _lock_wines({wine_id, old_wine_id})
+        wines = lock_wines({wine_id, old_wine_id})
         wine = wines.get(wine_id)
         if wine is None or wine.retired_at:
             raise MismatchError(labels.UNKNOWN_WINE_ID)
@@ -311,7 +319,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
 def unmatch(listing: Listing, *, unclear: str, now: datetime) -> None:
     """Takes a listing from its wine, and lets its offer lapse. The caller has locked both."""
     assert listing.wine_id is not None
-    wines = _lock_wines([listing.wine_id])
+    wines = lock_wines([listing.wine_id])
     ended = EndedListing(listing.wine_id, listing.terms, now, KeptReason.UNMATCHED, is_lapse=True)
     state.set_details(listing, replace(listing_details(listing), packing=None, unclear=unclear))
     listing.wine, listing.matched_by = None, ""
@@ -351,45 +359,26 @@ def find_unchanged(merchant_id: str, digests: Mapping[str, int]) -> dict[str, Li
 def _lock_listings(
     merchant: Merchant, prices: Sequence[ListedPrice], removed: str | None, remaining: Collection[str]
 ) -> dict[str, Listing]:
-    """Creates missing listings and locks all of them, always in the same order. Returns them by source ID.
-
-    Their attribute `confirmed_at` is the time of the last complete catalogue file.
-    """
+    """Creates missing listings and locks all of them. Returns them by source ID."""
     if removed is not None:
-        _lock_removed(merchant, removed)
+        state.lock_removed(merchant, removed)
     ids = sorted(price.source_id for price in prices)
     assert len(set(ids)) == len(ids), "a listing comes twice"
     state.create_missing(merchant, ids)
-    rows = (
-        Listing.objects.select_for_update(of=("self",))
-        .annotate(confirmed_at=F("merchant__catalogue_settings__as_of"))
-        .order_by("source_id")
-    )
     condition = Q(source_id__any_of=[*ids, *remaining])
     if removed is not None:
-        is_prefix = removed.endswith("/")
-        condition |= Q(source_id__startswith=removed) if is_prefix else Q(source_id=removed)
-    return {listing.source_id: listing for listing in rows.filter(condition, merchant=merchant)}
-
-
-def _lock_removed(merchant: Merchant, removed: str) -> None:
-    """Takes an advisory lock on a source ID or prefix, since listings that do not exist yet have no row to lock."""
-    take_lock(f"listings {merchant.pk} {removed}")
+        condition |= state.select_removed(removed)
+    return {listing.source_id: listing for listing in state.locking_rows().filter(condition, merchant=merchant)}
 
 
 def _lock_listed_wines(listings: Iterable[Listing], before: Mapping[str, ColumnValues]) -> dict[str, Wine]:
     """Locks the listings' wines, so that none can be retired, and their previous wines, whose offers may end."""
     old_wine_ids = {values["wine_id"] for values in before.values()}
-    wines = _lock_wines({*old_wine_ids, *(listing.wine_id for listing in listings)})
+    wines = lock_wines({*old_wine_ids, *(listing.wine_id for listing in listings)})
     for listing in listings:
         if listing.wine_id:
             listing.wine = wines[listing.wine_id]
     return wines
-
-
-def _lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
-    rows = Wine.objects.select_for_update(no_key=True).filter(pk__any_of={id_ for id_ in wine_ids if id_})
-    return {wine.pk: wine for wine in rows.order_by("id")}
 
 
 def _matched_by_person(listings: Mapping[str, ColumnValues]) -> dict[str, ColumnValues]:

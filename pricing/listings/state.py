@@ -7,18 +7,21 @@ that the next file does not take the listing for unchanged. The caller holds the
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime
 from typing import Any, NamedTuple
 
 from django.conf import settings
+from django.db.models import F, Q, QuerySet
 
 from jobs.lib.database import execute
+from jobs.lib.database.schemas import take_lock
 from jobs.messages import dumps
 from pricing.models import Listing, Merchant
 from pricing.models.offer_details import OFFER_DETAILS, usable_details
 from pricing.names.bottle_sizes import Packing
 from pricing.names.details import Vintage
-from pricing.names.listed import ListedPrice, ListingDetails
+from pricing.names.listed import ListedPrice, ListingDetails, PricePair, read_listing
 from pricing.names.matching import Description, describe_listing
 from pricing.terms import Terms
 
@@ -28,9 +31,11 @@ DETAIL_COLUMNS = (
 )
 PRICE_COLUMNS = ("wine_id", "terms", "tax", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
+IDENTITY_COLUMNS = ("system_id", "handle")
+DIGESTS = ("details_digest", "price_digest")
 COLUMNS = (
-    *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS),
-    *("tags", "years", "matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
+    *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS, *IDENTITY_COLUMNS, *DIGESTS),
+    *("tags", "years", "matched_by", "set_aside_at", "in_file", "missing_since", "entered_price", "shown_price"),
 )
 # The stored name of a case ends with its number of bottles. Without that, its details would count as changed.
 BEFORE_PACK, MAX_NAME_OF_CASE = " | ", 490
@@ -43,6 +48,31 @@ class RowDigests(NamedTuple):
     details: int
     price: int
     n: int
+
+
+def locking_rows() -> QuerySet[Listing]:
+    """Returns listings that are locked when they are read, always in the same order.
+
+    Their attribute `confirmed_at` is the time of the last complete catalogue file.
+    """
+    rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
+    return rows.annotate(confirmed_at=F("merchant__catalogue_settings__as_of"))
+
+
+def select_removed(removed: str) -> Q:
+    """Selects the listings with a source or system ID, or with a prefix of these that ends with a slash."""
+    if removed.endswith("/"):
+        return Q(source_id__startswith=removed) | Q(system_id__startswith=removed)
+    return Q(source_id=removed) | (Q(system_id=removed) & ~Q(system_id=""))
+
+
+def lock_removed(merchant: Merchant, removed: str) -> None:
+    """Takes an advisory lock on an ID or prefix, since listings that do not exist yet have no row to lock."""
+    take_lock(f"listings {merchant.pk} {removed}")
+
+
+def price_pair(listing: Listing) -> PricePair:
+    return PricePair(listing.entered_price, listing.shown_price)
 
 
 def listing_details(listing: Any) -> ListingDetails:
@@ -66,6 +96,16 @@ def listing_details(listing: Any) -> ListingDetails:
         gift_box=terms.gift_box,
         tax=listing.tax,
     )
+
+
+def keep_suffix(listed: ListingDetails, earlier: ListingDetails) -> ListingDetails:
+    """Adds the terms that a shop has shown beside the price, such as “in bond”, to details that lack that place."""
+    if not (earlier.basis or earlier.tax):
+        return listed
+    named = read_listing(earlier.title, category=earlier.category)
+    if named.basis or named.tax:  # they were in the title, which may have lost them
+        return listed
+    return replace(listed, basis=listed.basis or earlier.basis, tax=listed.tax or earlier.tax)
 
 
 def describe_stored(listing: Listing) -> Description:
@@ -103,12 +143,14 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     """
     if digests is not None:
         listing.missing_since = None
-    last = last_update(listing)
-    if last is not None and new.occurred_at < last:
+    listing.system_id = new.system_id or listing.system_id
+    if is_older(new, listing):
+        listing.handle = listing.handle or new.handle
         return
+    listing.handle = new.handle or listing.handle
     has_new_details = column_values(listing, DETAIL_COLUMNS) != detail_values(new.listed)
     if has_new_details and new.listed.unclear and listing.wine_id:
-        _keep_despite_unclear_details(listing, new, confirmed_at=last)
+        _keep_despite_unclear_details(listing, new, confirmed_at=last_update(listing))
         return
     for name, value in usable_details(new.offer_details, website=website).items():
         setattr(listing, name, value)
@@ -126,6 +168,8 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     if digests is not None:
         listing.in_file, listing.details_digest, listing.price_digest = True, digests.details, digests.price
     listing.price, listing.currency, listing.occurred_at = price, new.currency, new.occurred_at
+    if new.pair:
+        listing.entered_price, listing.shown_price = new.pair.entered, new.pair.shown
     quantity = None if price is None else new.quantity
     if listing.quantity != quantity:
         listing.quantity, listing.counted_at = quantity, new.occurred_at
@@ -155,6 +199,11 @@ def remove_price(listing: Listing, at: datetime) -> bool:
     # A repeated removal still counts as newer than a price from between the two.
     listing.price, listing.quantity, listing.occurred_at, listing.price_digest = None, None, at, None
     return had_price
+
+
+def is_older(new: ListedPrice, listing: Listing) -> bool:
+    last = last_update(listing)
+    return last is not None and new.occurred_at < last
 
 
 def has_price(new: ListedPrice) -> bool:

@@ -8,20 +8,43 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from django.db.models import QuerySet
+from django.db.models import Exists, OuterRef, QuerySet
 
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
 from pricing.currencies import exchange_rates
-from pricing.models import AnyOffer, Listing, Merchant, Wine
+from pricing.listings import state
+from pricing.models import AnyOffer, Listing, Merchant, MissingRow, Wine
 from pricing.models.offer_details import OFFER_DETAILS
-from pricing.names.listed import observe
+from pricing.names.listed import ListedPrice, observe
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation, WineTerms
 from pricing.terms import Basis, Terms
+
+
+class ShopProduct(NamedTuple):
+    """What a shop system calls a listing's product. Both are empty for a row of any other price list."""
+
+    system_id: str = ""
+    handle: str = ""
+
+    @classmethod
+    def of(cls, listing: Listing) -> ShopProduct:
+        return cls(listing.system_id, listing.handle)
+
+    def is_apart_from(self, other: ShopProduct) -> bool:
+        """Returns whether these are surely two products. A row of another price list may be a copy of either."""
+        if self.system_id and other.system_id:
+            return self.system_id != other.system_id
+        return bool(self.handle and other.handle) and self.handle != other.handle
+
+
+class _ProductPrice(NamedTuple):
+    product: ShopProduct
+    observation: PriceObservation
 
 
 class _LowestPrice(NamedTuple):
@@ -98,10 +121,47 @@ def _lowest_in_file(merchant: Merchant, wine_ids: Collection[str]) -> dict[WineT
     in_file = _with_price(merchant, wine_ids).filter(
         in_file=True, price_digest__isnull=False, occurred_at__isnull=False
     )
-    observations = _observations(in_file)
+    observations = [price.observation for price in _load_prices(in_file)]
     counts = Counter(observed.wine_terms for observed in observations)
     cheapest = exchange_rates.cheapest_by_offer(observations)
     return {key: _LowestPrice(observed, counts[key]) for key, observed in cheapest.items()}
+
+
+def prefer_cheaper_products(
+    merchant: Merchant,
+    observations: Sequence[PriceObservation],
+    prices: Sequence[ListedPrice],
+    listings: Mapping[str, Listing],
+) -> list[PriceObservation]:
+    """Replaces the observation of a shop system's product if the shop sells its wine for less as another product.
+
+    `prices` are those of the observations. A product that has left the merchant's files does not count.
+    """
+    wine_ids = {observed.wine_id for observed, new in zip(observations, prices, strict=True) if new.is_shop_product}
+    if not wine_ids:
+        return list(observations)
+    has_left = MissingRow.objects.filter(
+        merchant=merchant, source_id=OuterRef("source_id"), since__gte=OuterRef("occurred_at"), is_sent_apart=False
+    )
+    on_sale = _load_products(_with_price(merchant, wine_ids).exclude(Exists(has_left)))
+    preferred = []
+    for observed, new in zip(observations, prices, strict=True):
+        listing = listings[new.source_id]
+        others = _list_other_products(on_sale[observed.wine_terms], ShopProduct.of(listing))
+        if others and not state.is_older(new, listing):
+            preferred.append(_choose_cheapest(observed, others))
+        else:
+            preferred.append(observed)
+    return preferred
+
+
+def _choose_cheapest(observed: PriceObservation, others: Sequence[PriceObservation]) -> PriceObservation:
+    [cheapest] = exchange_rates.cheapest_by_offer([observed, *others]).values()
+    return replace(cheapest, occurred_at=observed.occurred_at, tax=cheapest.tax or observed.tax)
+
+
+def _list_other_products(prices: Iterable[_ProductPrice], product: ShopProduct) -> list[PriceObservation]:
+    return [price.observation for price in prices if price.product.is_apart_from(product)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,6 +173,7 @@ class EndedListing:
     since: datetime
     reason: str
     is_lapse: bool = False  # we do not know that it has sold out
+    product: ShopProduct = field(default_factory=ShopProduct)
 
     @property
     def wine_terms(self) -> WineTerms:
@@ -124,11 +185,12 @@ def find_ended(
 ) -> list[EndedListing]:
     """Returns the offers that a changed listing has left. `reason` is why it has no price, if it has none."""
     ended = []
+    product = ShopProduct.of(listing)
     if old_wine_id is not None and (listing.wine_id, listing.terms) != (old_wine_id, old_terms):
         why = "listed on other terms" if listing.wine_id == old_wine_id else "listed as something else"
-        ended.append(EndedListing(old_wine_id, old_terms, since, why))
+        ended.append(EndedListing(old_wine_id, old_terms, since, why, product=product))
     if listing.wine_id and listing.price is None:
-        ended.append(EndedListing(listing.wine_id, listing.terms, since, str(reason), is_lapse))
+        ended.append(EndedListing(listing.wine_id, listing.terms, since, str(reason), is_lapse, product))
     return ended
 
 
@@ -147,8 +209,9 @@ def end_offers(
     if not ended:
         return []
     wine_ids = {each.wine_id for each in ended}
-    known_currency = _with_price(merchant, wine_ids).filter(currency__in=CURRENCIES)
-    remaining = exchange_rates.cheapest_by_offer(_observations(known_currency, now))
+    on_sale = _load_products(_with_price(merchant, wine_ids), now)
+    heirs = [heir for each in ended for heir in _list_heirs(each, on_sale[each.wine_terms])]
+    remaining = exchange_rates.cheapest_by_offer(heirs)
     observations: list[PriceObservation] = []
     withdrawals: dict[tuple[datetime, str, str, bool], set[str]] = defaultdict(set)
     for each in ended:
@@ -173,16 +236,38 @@ def end_offers(
     return withdrawn
 
 
+def _list_heirs(ended: EndedListing, on_sale: Sequence[_ProductPrice]) -> list[PriceObservation]:
+    """Returns the prices that may take over an offer. From a shop system's product, no possible copy does."""
+    if ended.product.system_id:
+        return _list_other_products(on_sale, ended.product)
+    return [price.observation for price in on_sale]
+
+
+def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
+    rows = Wine.objects.select_for_update(no_key=True).filter(pk__any_of={id_ for id_ in wine_ids if id_})
+    return {wine.pk: wine for wine in rows.order_by("id")}
+
+
 def _with_price(merchant: Merchant, wine_ids: Collection[str]) -> QuerySet[Listing]:
     return Listing.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, price__isnull=False)
 
 
-def _observations(listings: QuerySet[Listing], now: datetime | None = None) -> list[PriceObservation]:
+def _load_products(listings: QuerySet[Listing], now: datetime | None = None) -> dict[WineTerms, list[_ProductPrice]]:
+    """Returns the prices in known currencies by offer, and an empty list for any other offer."""
+    by_offer = defaultdict(list)
+    for price in _load_prices(listings.filter(currency__in=CURRENCIES), now):
+        by_offer[price.observation.wine_terms].append(price)
+    return by_offer
+
+
+def _load_prices(listings: QuerySet[Listing], now: datetime | None = None) -> list[_ProductPrice]:
     """Converts listings to price observations. `now` is the time of listings without one."""
     columns = ("wine_id", "terms", "tax", "price", "currency", "occurred_at", "counted_at", "quantity", *OFFER_DETAILS)
-    rows: Iterable[dict[str, Any]] = listings.order_by("source_id").values(*columns)
-    observations = []
+    rows: Iterable[dict[str, Any]] = listings.order_by("source_id").values(*columns, *ShopProduct._fields)
+    prices = []
     for row in rows:
+        product = ShopProduct(row.pop("system_id"), row.pop("handle"))
         at = row["occurred_at"] or now
-        observations.append(observe(**{**row, "occurred_at": at, "counted_at": row["counted_at"] or at}))
-    return observations
+        observed = observe(**{**row, "occurred_at": at, "counted_at": row["counted_at"] or at})
+        prices.append(_ProductPrice(product, observed))
+    return prices

@@ -9,7 +9,7 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing.constants import CURRENCIES
-from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, tax_field, terms_field
+from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, native_price_field, tax_field, terms_field
 from pricing.models.offer_details import OfferDetails
 from pricing.names.listed import MatchedBy
 
@@ -209,8 +209,18 @@ class CatalogueFile(models.Model):
 
     @property
     def is_partial(self) -> bool:
-        """Returns whether it has only what a followed shop had sent before it stopped answering."""
+        """Returns whether it only adds to the list of a followed shop.
+
+        It is the shop's export, or what the shop had sent before it stopped answering.
+        """
         return bool((self.settings or {}).get("partial"))
+
+    @property
+    def is_shop_export(self) -> bool:
+        return self.has_format("shopify-text") or self.has_format("woocommerce-text")
+
+    def has_format(self, table_format: str) -> bool:
+        return any(sheet["format"] == table_format for sheet in self.sheets or ())
 
     @property
     def is_first_import(self) -> bool:
@@ -300,6 +310,10 @@ class Listing(OfferDetails):
 
     merchant = models.ForeignKey("pricing.Merchant", on_delete=models.PROTECT, related_name="listings", db_index=False)
     source_id = models.CharField(max_length=200, help_text="The merchant's ID of the product or variant.")
+    system_id = models.TextField(
+        blank=True, db_default="", help_text="Its ID in the webhooks and the list of a Shopify or WooCommerce shop."
+    )
+    handle = models.TextField(blank=True, db_default="", help_text="The handle and options of a Shopify variant.")
     title = models.CharField(max_length=500)
     name = models.CharField(
         max_length=500, blank=True, help_text="The title without vintage and size, used for matching."
@@ -326,6 +340,9 @@ class Listing(OfferDetails):
     wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, null=True, blank=True, related_name="listings")
     matched_by = models.CharField(max_length=10, blank=True, choices=[(by.value, by.value) for by in MatchedBy])
     price = models.DecimalField(max_digits=NATIVE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
+    # Of a WooCommerce product, also while it is sold out.
+    entered_price = native_price_field("The price as the merchant has entered it, which may be without VAT.")
+    shown_price = native_price_field("The price that the shop’s visitors see.")
     currency = models.CharField(max_length=3, blank=True)
     terms = terms_field()  # of the offer that gets its price
     tax = tax_field("Whether the listing itself says that its price includes tax.")
@@ -375,6 +392,10 @@ class Listing(OfferDetails):
             ),
             # Cases that are stored without terms, for the job `match-listings`.
             models.Index(name="pricing_listing_old_case", fields=["id"], condition=Q(pack__gt=1, terms="")),
+            models.Index(
+                name="pricing_listing_system_id", fields=["merchant", "system_id"], condition=~Q(system_id="")
+            ),
+            models.Index(name="pricing_listing_handle", fields=["merchant", "handle"], condition=~Q(handle="")),
         )
 
     def __str__(self) -> str:

@@ -73,6 +73,7 @@ def tax_constraint(name: str) -> models.CheckConstraint:
 
 
 @CharField.register_lookup
+@models.TextField.register_lookup
 class AnyOf(Lookup):  # type: ignore[type-arg]
     """Sends a long list as one array. `__in` would make a placeholder for each member, which is slow for thousands."""
 

@@ -64,6 +64,11 @@ class PriceSource(models.Model):
     early_at = models.DateTimeField(
         null=True, editable=False, help_text="When the next check is due if one of the shop’s wines has an alert."
     )
+    asked_at = models.DateTimeField(
+        null=True,
+        editable=False,
+        help_text="When a webhook or an export last left a doubt that its list has to settle.",
+    )
     checked_at = models.DateTimeField("last check", null=True, editable=False)
     succeeded_at = models.DateTimeField(
         "last success", null=True, editable=False, help_text="When its whole list was last imported."

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
-from typing import Any
+from typing import Any, NamedTuple
 
 from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
 from pricing.money import CENT
@@ -66,6 +66,17 @@ class ListingDetails:
         return Terms(self.basis, self.packing.pack if self.packing else 1, self.gift_box)
 
 
+class PricePair(NamedTuple):
+    """The price of a WooCommerce product as its merchant has entered it, and as visitors see it. None is unknown.
+
+    `regular` is the entered price before a sale.
+    """
+
+    entered: Decimal | None = None
+    shown: Decimal | None = None
+    regular: Decimal | None = None
+
+
 @dataclass(frozen=True, slots=True)
 class ListedPrice:
     """A listing with the merchant's own ID, and its price, which counts only while it is `in_stock`.
@@ -83,6 +94,17 @@ class ListedPrice:
     quantity: int | None = None  # bottles in stock, if known
     # For fields of the model OfferDetails, as the merchant writes them: unchecked, links possibly relative.
     offer_details: Mapping[str, Any] = field(default_factory=dict, hash=False)
+    # What else a shop system calls the product: see listings/shop_products.py.
+    system_id: str = ""
+    handle: str = ""
+    sku: str = ""
+    # See listings/shown_prices.py.
+    pair: PricePair | None = None
+    is_restated: bool = False  # the shop has not changed the price; we have only learnt what visitors see
+
+    @property
+    def is_shop_product(self) -> bool:
+        return bool(self.system_id or self.handle)
 
 
 def observe(

@@ -28,6 +28,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.events import (
     AFTER_LAPSE_ATTRIBUTE,
+    CORRECTION_ATTRIBUTE,
     LAPSE_ATTRIBUTE,
     LATE_PRICE_OBSERVED,
     NO_ATTRIBUTES,
@@ -288,6 +289,8 @@ class OfferChanges:
     def _add_price_event(
         self, type_: str, observation: PriceObservation, offer: OfferState | None, attributes: Mapping[str, str]
     ) -> str:
+        if CORRECTION_ATTRIBUTE in attributes:
+            offer = None  # the shop has not changed its price, so there is no old one
         event = price_event(
             observation,
             event_id=new_event_id(),

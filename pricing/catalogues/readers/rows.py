@@ -27,6 +27,7 @@ _NO_ID = re.compile(
 )
 PER_BOTTLE = "bottle"
 FROM_OPTION = "option"
+AS_ENTERED, AS_SHOWN = "entered", "shown"
 
 
 class RawRow(NamedTuple):
@@ -55,6 +56,10 @@ class RawRow(NamedTuple):
     name_details: str = ""
     tags: str = ""  # grapes and whatever else only search uses, as origins/tags.py writes them
     vintage_from: str = ""  # FROM_OPTION if the buyer selects the vintage
+    # What else a shop system calls the product: see listings/shop_products.py.
+    system_id: str = ""
+    handle: str = ""
+    price_as: str = ""  # AS_ENTERED or AS_SHOWN, if these may differ: see listings/shown_price_rules.py
 
 
 class RejectedRow(NamedTuple):

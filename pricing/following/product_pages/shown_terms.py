@@ -19,14 +19,13 @@ from pricing.following.product_pages.product_area import ProductArea
 from pricing.following.product_pages.reductions import PERCENTAGE, are_adjacent
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.following.product_pages.tiers import find_tiers
+from pricing.money.tax_rates import MAX_TAX_FACTOR, find_tax_factor
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.names.spans import blank, fold_in_place
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
 from pricing.text import fold
 
-MAX_TAX_FACTOR = Decimal("1.28")  # Hungary's VAT is 27%
-TAX_RATES = (*range(5, 28), Decimal("8.1"), Decimal("25.5"))  # in per cent
 MAX_FOOTNOTE_LENGTH = 300
 MAX_LABEL_LENGTH = 60  # in longer texts, “net” and “gross” are ordinary words
 MAX_OTHER_WORDS = 3  # in a line about the size or the case
@@ -42,7 +41,7 @@ def find_price_with_tax(price: ShownPrice, area: ProductArea) -> ShownPrice | No
             other_tax = find_stated_tax(other, area)
             if tax == TAX_EXCLUDED and other_tax != TAX_EXCLUDED:
                 return other
-            if tax == TAX_UNKNOWN and other_tax == TAX_INCLUDED and _differ_by_tax(price.amount, other.amount):
+            if tax == TAX_UNKNOWN and other_tax == TAX_INCLUDED and find_tax_factor(price.amount, other.amount):
                 return other
     return None
 
@@ -56,10 +55,6 @@ def read_price_terms(amount: Decimal, area: ProductArea) -> tuple[Decimal, State
     if not stated.basis and (with_tax := find_price_with_tax(own, area)):
         return with_tax.amount, StatedTerms(tax=TAX_INCLUDED)
     return amount, stated._replace(tax=find_stated_tax(own, area))
-
-
-def _differ_by_tax(net: Decimal, gross: Decimal) -> bool:
-    return any(abs(net * (100 + rate) / 100 - gross) <= ROUNDING for rate in TAX_RATES)
 
 
 def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> list[Variant]:

@@ -48,12 +48,15 @@ class ProductTexts(NamedTuple):
 class ProductFamily:
     """The product of a webhook, or of its variation. `variations` is None if the webhook does not list them.
 
-    `texts` are those of the webhook's own product or variation.
+    `texts` are those of the webhook's own product or variation. `shares_stock`: the product counts the bottles of the
+    variation, or of all variations that do not count their own.
     """
 
     product: str
     is_variation: bool = False
     is_sold: bool = True
+    in_stock: bool = True
+    shares_stock: bool = False
     variations: frozenset[str] | None = None
     texts: ProductTexts | None = None
 
@@ -62,7 +65,7 @@ class ProductFamily:
 class ShopUpdate:
     """The content of a webhook: prices, and which other listings the merchant no longer sells since `occurred_at`.
 
-    `removed` is the source id of a listing, or a prefix of several that ends with a slash. Listings in `prices` are not
+    `removed` is the system ID of a listing, or a prefix of several that ends with a slash. Listings in `prices` are not
     removed, nor are those in `remaining`, which the shop still sells but the webhook had no room to describe.
     """
 
@@ -71,6 +74,7 @@ class ShopUpdate:
     occurred_at: datetime
     remaining: frozenset[str] = frozenset()
     family: ProductFamily | None = None
+    needs_list: bool = False  # only the shop's list can tell which of the product's variations are on sale
 
 
 def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:

@@ -27,9 +27,10 @@ from pricing.following.sources import rates, services, shop_facts, waiting
 from pricing.following.sources.discovery import find_price_list, read_price_list
 from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
+from pricing.listings import list_checks
 from pricing.listings import services as listings_services
 from pricing.listings.wine_offers import row_time
-from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, PriceSource
 from pricing.money.ecb_files import RatesError
 
 log = structlog.get_logger(__name__)
@@ -44,7 +45,7 @@ def check_source(source_id: int) -> timedelta | None:
     source = PriceSource.shops.select_related("merchant", "file").filter(pk=source_id).first()
     if source is None or source.paused_at:
         return None
-    if source.followed_at and source.merchant and _sends_price_lists(source.merchant):
+    if _sends_price_lists(source):
         source.stopped_at = timezone.now()
         PriceSource.objects.filter(pk=source.pk).update(stopped_at=source.stopped_at, error=labels.SHOP_SENDS_LISTS)
     if source.stopped_at:
@@ -110,6 +111,7 @@ def _finish_check(source: PriceSource, price_list: PriceList, now: datetime) -> 
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk, resumes_at__isnull=False, failures=0).update(error="")  # why we waited
         PriceSource.objects.filter(pk=source.pk).update(**changes)
+        list_checks.note_check(source, read_at=read_at, now=now)
         forget_downloads(source)
     log.info("source.checked", source=source.pk, kind=source.kind, is_same=price_list.data is None)
 
@@ -217,11 +219,14 @@ def _file_settings(source: PriceSource, price_list: PriceList, charset: str) -> 
     return {**snapshot, "absent": absent, "partial": is_partial, "take_broken": False, "source": source.pk}
 
 
-def _sends_price_lists(merchant: Merchant) -> bool:
-    """Returns whether the merchant sent its last imported file itself."""
-    done = CatalogueFile.objects.filter(merchant=merchant, status=CatalogueFile.Status.DONE).order_by("-pk")
-    last = done.values_list("settings", flat=True).first()
-    return last is not None and "source" not in last
+def _sends_price_lists(source: PriceSource) -> bool:
+    """Returns whether the merchant's last imported file is one that it has sent in place of the shop's list."""
+    if source.followed_at is None or source.merchant_id is None:
+        return False
+    last = row_source.imported_files(source.merchant_id).first()
+    if last is None or not last.is_sent or last.is_partial:
+        return False
+    return not last.is_shop_export or last.received_at > source.followed_at
 
 
 def _end_offers(source: PriceSource, now: datetime) -> timedelta | None:

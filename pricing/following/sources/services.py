@@ -250,7 +250,8 @@ def find_merchant(found: PriceList) -> Merchant:
             continue
         if source and not source.stopped_at:
             raise SourceRefusedError(f"You already follow this shop as {source}.")
-        if sent_files(merchant).exists():
+        last_sent = sent_files(merchant).order_by("-pk").first()
+        if last_sent and not last_sent.is_shop_export:  # a shop's list is better than its export
             raise SourceRefusedError(f"{merchant} sends us price lists, so there is no need to follow the shop.")
         if source:  # The shop has moved, or is followed only in part from now on.
             if is_importing(source, timezone.now()) or current_listings(source).exists():

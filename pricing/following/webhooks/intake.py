@@ -7,6 +7,7 @@ several concurrent copies, only one is recorded.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
@@ -28,10 +29,13 @@ from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
+from pricing.listings import list_checks, shop_products, shown_prices
 from pricing.listings import services as listings_services
-from pricing.listings.services import ListingResult
+from pricing.listings.services import KeptReason, ListingResult
 from pricing.models import Merchant
+from pricing.names.listed import ListedPrice
 from pricing.offers.arrivals import is_first_import
+from pricing.price_rules import PriceObservation
 
 log = structlog.get_logger(__name__)
 
@@ -80,19 +84,43 @@ def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: di
 def record_update(
     merchant: Merchant, update: ShopUpdate, attributes: Mapping[str, str], now: datetime
 ) -> list[ListingResult]:
-    """Records the prices and removed listings of a webhook."""
+    """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
     with transaction.atomic(savepoint=False):
-        adjusted = apply_product_state(merchant, update)
-        return listings_services.record_prices(
+        update = apply_product_state(merchant, update)
+        found = shop_products.find_for_webhook(merchant, update.prices, removed=update.removed, now=now)
+        source_ids = {system_id: listing.source_id for system_id, listing in found.items()}
+        listings = {listing.source_id: listing for listing in found.values()}
+        settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
+        doubted = [price.source_id for price in settled.doubted]
+        results = listings_services.record_prices(
             merchant=merchant,
-            prices=adjusted.prices,
-            removed=adjusted.removed,
-            removed_at=adjusted.occurred_at,
-            remaining=adjusted.remaining,
-            has_arrivals=not is_first_import(merchant, new_offers=len(adjusted.prices), now=now),
+            prices=settled.prices,
+            removed=update.removed,
+            removed_at=update.occurred_at,
+            remaining=[*doubted, *(source_ids.get(each, each) for each in update.remaining)],
+            has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
             attributes=attributes,
             now=now,
         )
+        shown_prices.ask_list(merchant, settled, listings, now=now)
+        if update.needs_list:
+            list_checks.ask_for_check(merchant, now=now)
+    results += [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted]
+    system_ids = {source_id: system_id for system_id, source_id in source_ids.items()}
+    return [replace(result, source_id=system_ids.get(result.source_id, result.source_id)) for result in results]
+
+
+def observations_of(merchant: Merchant, update: ShopUpdate) -> list[PriceObservation]:
+    """Returns the observations that a webhook has for the current listings. Changes nothing."""
+    stored = shop_products.by_system_id(merchant.pk, [price.system_id for price in update.prices])
+    source_ids = {listing.system_id: listing.source_id for listing in stored}
+    listings = {listing.source_id: listing for listing in stored}
+    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
+    return listings_services.observations_of(merchant, settled.prices)
+
+
+def _with_source_ids(prices: Sequence[ListedPrice], source_ids: Mapping[str, str]) -> list[ListedPrice]:
+    return [replace(price, source_id=source_ids.get(price.source_id, price.source_id)) for price in prices]
 
 
 def ignore(request: FeedRequest, topic: str) -> Answer:

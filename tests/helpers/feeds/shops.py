@@ -48,6 +48,7 @@ def shopify_product(*variants: dict[str, Any], **fields: Any) -> dict[str, Any]:
 
 
 def woo_product(**fields: Any) -> dict[str, Any]:
+    price = fields.get("price", "189.00")
     return {
         "id": 794,
         "name": "Ch. Montrose 2016 75cl",
@@ -55,10 +56,10 @@ def woo_product(**fields: Any) -> dict[str, Any]:
         "status": "publish",
         "date_modified": "2026-03-14T10:12:04",
         "date_modified_gmt": "2026-03-14T09:12:04",
-        "price": "189.00",
+        "price": price,
         "regular_price": "210.00",
         "sale_price": "189.00",
-        "price_html": "<span>&#36;</span>189.00",
+        "price_html": f"<span>&#36;</span>{price}",
         "attributes": [],
         "variations": [],
         "parent_id": 0,

@@ -10,7 +10,7 @@ from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.following.product_pages.attributes import read_attributes
-from pricing.following.shops.shopify import OPTIONS, name_options
+from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.tables.columns import Kind
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
@@ -60,9 +60,11 @@ class _VariantBuilder(RowBuilder):
             return None  # another picture of the product
         names = [self.product.get(f"{option}_name", "") for option in OPTIONS]
         options = name_options(names, [row.get(option, "") for option in OPTIONS])
+        handle = variant_handle(row["handle"], options)
         raw = RawRow(
             line=line,
-            source_id=row.get("sku") or "/".join([row["handle"], *(option.values[0] for option in options)]),
+            source_id=row.get("sku") or handle,
+            handle=handle,
             title=row["title"],
             gtin=row.get("gtin", "").lstrip("'"),
             price=row["price"],

@@ -8,7 +8,7 @@ from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, validate
 from pricing.following.product_pages.attributes import read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
-from pricing.following.shops.shopify import OPTIONS, name_options
+from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.names.listed import strip_html
 from pricing.tables.text_stream import Text
 
@@ -24,9 +24,12 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
         names = [get_text(option, "name") for option in get_objects(product, "options")]
         for variant in get_objects(product, "variants"):
             options = name_options(names, [get_text(variant, name) for name in OPTIONS])
+            system_id = f"shopify/{get_text(product, 'id')}/{get_text(variant, 'id')}"
             row = RawRow(
                 line,
-                source_id=f"shopify/{get_text(product, 'id')}/{get_text(variant, 'id')}",
+                source_id=system_id,
+                system_id=system_id,
+                handle=variant_handle(handle, options),
                 title=title,
                 gtin=get_text(variant, "barcode"),
                 price=get_text(variant, "price"),

@@ -18,7 +18,7 @@ from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.following.shops import webhook_fields
-from pricing.following.shops.shopify import OPTIONS, name_options
+from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.following.shops.webhook_fields import ProductTexts, ShopUpdate
 from pricing.names.listed import ListedPrice
 from pricing.times import parse_time
@@ -108,8 +108,12 @@ def _read_variants(
         price = webhook_fields.price(variant.get("price"), f"{at}.price", currency)
         texts = ProductTexts(title, barcode, producer, category, options=name_options(names, values))
         listed, is_price_clear = webhook_fields.describe(texts)
+        system_id = prefix + webhook_fields.numeric_id(variant.get("id"), f"{at}.id")
         yield ListedPrice(
-            source_id=prefix + webhook_fields.numeric_id(variant.get("id"), f"{at}.id"),
+            source_id=system_id,
+            system_id=system_id,
+            handle=variant_handle(handle, texts.options),
+            sku=webhook_fields.names(variant.get("sku"), longest=webhook_fields.LONGEST_OPTION),
             listed=listed,
             price=price if for_sale and is_price_clear else None,
             currency=currency,

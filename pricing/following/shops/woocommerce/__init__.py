@@ -2,3 +2,8 @@
 
 # Values of “Catalog visibility” with which customers do not find a product when they browse the shop.
 OUTSIDE_CATALOGUE = ("hidden", "search")
+
+
+def system_id(product_id: str) -> str:
+    """Returns our name for the product or variation with this ID."""
+    return f"woocommerce/{product_id}"

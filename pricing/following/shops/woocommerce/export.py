@@ -1,7 +1,7 @@
 """Reads WooCommerce's product export: CSV with a row for each product and each variation. Pure.
 
 The format is that of WC_Product_CSV_Exporter. Its column names are in the shop's language, but its cells and the order
-of its columns are not. Prices have no currency.
+of its columns are not. Prices are as the merchant has entered them, and have no currency.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from pricing.catalogues.readers.columns import KINDS
 from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, validate
+from pricing.catalogues.readers.rows import AS_ENTERED, RawRow, RejectedRow, Rows, validate
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
-from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE
+from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE, system_id
 from pricing.tables.columns import Column, Evidence, Kind, most, normalize_name, recognize
 from pricing.tables.kinds import split_names
 from pricing.tables.limits import MAX_HEADER_LINE
@@ -55,6 +55,7 @@ _READ = (*_NAMES, "source_id", "title", "published", "gtin")
 _TYPES = "simple|variable|variation|grouped|external"
 _ROW = re.compile(rf'(?:"?[0-9.]*"?[,;\t] ?)?"?(?:{_TYPES})["\t,;]')
 _ATTRIBUTE = re.compile(r"(?:att?ribu|eigensch|egenska|ominaisuu|maarit)\D*([0-9]+)")
+_PRODUCT_ID = re.compile(r"[0-9]{1,20}")
 _MEASURE = re.compile(r"\((?:k?g|lbs|oz|[cm]?m|in|yd)\)$")
 _NEXT_VALUE = re.compile(r"(?<!\\), ")
 # The distances of columns from those that are known in any language, in an export of all columns.
@@ -134,8 +135,9 @@ class _ProductBuilder(RowBuilder):
 
     def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
         kind, sku, parent, status, quantity, published, visibility = self.pick_own(cells)
-        if not self.derives_ids and not cells[place := self.places[ColumnKind.SOURCE_ID]]:
-            cells[place] = sku
+        product_id = cells[self.place(ColumnKind.SOURCE_ID)]
+        if not self.derives_ids and not product_id:
+            cells[self.places[ColumnKind.SOURCE_ID]] = sku
         raw = super().convert(cells, line)
         if not isinstance(raw, RawRow):
             return raw
@@ -143,6 +145,8 @@ class _ProductBuilder(RowBuilder):
         is_sold = published.lower() in ("", "1", "true") and visibility not in OUTSIDE_CATALOGUE
         raw = raw._replace(
             source_id=sku if self.derives_ids and sku else raw.source_id,
+            system_id=system_id(product_id) if _PRODUCT_ID.fullmatch(product_id) else "",
+            price_as=AS_ENTERED,
             availability=_availability(status, quantity) if is_sold else NOT_PUBLISHED,
             image_url=raw.image_url.partition(", ")[0],
         )

@@ -10,9 +10,10 @@ from typing import Any
 
 from pricing.catalogues.readers.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.rows import RawRow, Rows, validate
+from pricing.catalogues.readers.rows import AS_SHOWN, RawRow, Rows, validate
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
+from pricing.following.shops.woocommerce import system_id
 from pricing.following.shops.woocommerce.terms import add_terms
 from pricing.names.listed import strip_html
 from pricing.tables.text_stream import Text
@@ -32,9 +33,12 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
             strip_html(get_text(each, "name")) for name in ("categories", "tags") for each in get_objects(product, name)
         )
         has_stock = product.get("is_in_stock", True) or product.get("is_on_backorder", False)
+        product_id = system_id(get_text(product, "id"))
         row = RawRow(
             line,
-            source_id=f"woocommerce/{get_text(product, 'id')}",
+            source_id=product_id,
+            system_id=product_id,
+            price_as=AS_SHOWN,
             title=strip_html(get_text(product, "name")),
             gtin=get_text(product, "global_unique_id"),
             price=_read_minor_units(prices),

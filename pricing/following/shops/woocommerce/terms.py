@@ -1,4 +1,4 @@
-"""Reads the terms of a product in the Store API: the words beside its price, and its minimum quantity. Pure."""
+"""Reads what WooCommerce displays as a product's price, with the words beside it, and its minimum quantity. Pure."""
 
 from __future__ import annotations
 
@@ -11,10 +11,12 @@ from typing import Any
 from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.readers.tax_cells import to_fields
 from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, area_of
+from pricing.following.product_pages.shown import AmountKind
 from pricing.following.product_pages.shown_terms import read_price_terms
 from pricing.following.shops.product_lines import get_text
+from pricing.money.tax_rates import MAX_TAX_FACTOR
 from pricing.names.listed import read_listing, strip_html
-from pricing.names.stated_terms import NO_TERMS, split_terms
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 
 _PRICE = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,4})?")
 _QUANTITY = re.compile(r"([0-9]{1,3})(?:\.0*)?")
@@ -39,6 +41,19 @@ def _add_shown_terms(row: RawRow, price_html: str) -> RawRow:
     paid, stated = read_price_terms(price, area_of(price_html)) or (price, stated)
     tax, terms = to_fields(stated)
     return row._replace(price=_write_like(row.price, paid), tax=tax, terms=terms)
+
+
+def read_displayed_price(entered: Decimal, currency: str, price_html: str) -> tuple[Decimal, StatedTerms]:
+    """Returns the amount and the terms that a webhook's `price_html` displays, or else the entered price.
+
+    The amount is the first current one that tax alone can set apart from the entered price.
+    """
+    area = area_of(price_html)
+    for shown in area.amounts:
+        is_price = shown.kind is AmountKind.PRICE and (currency in shown.currencies or not shown.currencies)
+        if is_price and entered / MAX_TAX_FACTOR <= shown.amount <= entered * MAX_TAX_FACTOR:
+            return read_price_terms(shown.amount, area) or (shown.amount, NO_TERMS)
+    return entered, NO_TERMS
 
 
 def _read_minimum(add_to_cart: Any) -> int:

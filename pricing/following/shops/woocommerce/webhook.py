@@ -1,6 +1,6 @@
 """Reads WooCommerce's webhooks product.created, updated, restored and deleted. Pure; imports no models.
 
-A product or variation is the listing `woocommerce/<id>`. A variable product has no price of its own, since it only
+A product or variation has the system ID `woocommerce/<id>`. A variable product has no price of its own, since it only
 repeats that of the cheapest variation; each variation has a webhook of its own, and follows the product: see
 variations.py. Raises only FeedError and UnknownTopicError.
 """
@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from datetime import datetime
+from decimal import Decimal
 from typing import Any
 
 from pricing.feeds import fields
@@ -18,14 +20,18 @@ from pricing.feeds.strict_json import Number
 from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops import webhook_fields
 from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate
-from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE
-from pricing.names.listed import ListedPrice
+from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE, system_id
+from pricing.following.shops.woocommerce.terms import read_displayed_price
+from pricing.names.listed import ListedPrice, PricePair
 
 SIGNATURE = "x-wc-webhook-signature"
 TOPIC = "x-wc-webhook-topic"
 DELIVERY = "x-wc-webhook-delivery-id"
 CHANGED, DELETED = frozenset({"product.created", "product.updated", "product.restored"}), "product.deleted"
 WITH_A_PRICE = frozenset({"simple", "variation"})
+UNTAXED = ("none", "shipping")  # values of `tax_status`
+# WordPress links to a draft or a scheduled product by its ID. Only this tells a variation of one from any other.
+DRAFT_LINK = re.compile(r"[?&]post_type=product&p=[0-9]")
 # Sent when a webhook is saved: unsigned, as a form, and disabled unless the answer is exactly 200.
 PING = re.compile(rb"webhook_id=[0-9]{1,20}")
 
@@ -41,7 +47,7 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     """Reads a webhook; `headers` have lower-case names. Raises FeedError."""
     topic = check_topic(headers)
     product = webhook_fields.product(document)
-    source_id = f"woocommerce/{webhook_fields.numeric_id(product.get('id'), 'id')}"
+    source_id = system_id(webhook_fields.numeric_id(product.get("id"), "id"))
     if topic == DELETED:
         # The document is only {"id": …}.
         return ShopUpdate([], removed=source_id, occurred_at=now, family=ProductFamily(source_id, is_sold=False))
@@ -56,8 +62,9 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     listed, is_price_clear = webhook_fields.describe(texts)
     listed_price = ListedPrice(
         source_id=source_id,
+        system_id=source_id,
         listed=listed,
-        price=price if is_sold and is_price_clear else None,
+        price=price,
         currency=currency,
         occurred_at=occurred_at,
         in_stock=product.get("stock_status", "instock") != "outofstock",
@@ -67,7 +74,32 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
             "image_url": webhook_fields.first_image(product.get("images")),
         },
     )
+    listed_price = _with_displayed_price(listed_price, product)
+    if not (is_sold and is_price_clear):
+        listed_price = replace(listed_price, price=None)
     return ShopUpdate([listed_price], removed=None, occurred_at=occurred_at, family=family)
+
+
+def _with_displayed_price(sent: ListedPrice, product: dict[str, Any]) -> ListedPrice:
+    """Replaces `price`, which is as the merchant has entered it, by what `price_html` displays."""
+    entered, price_html = sent.price, product.get("price_html")
+    if entered is None or not price_html or not isinstance(price_html, str):
+        return sent
+    displayed, stated = read_displayed_price(entered, sent.currency, price_html)
+    is_untaxed = product.get("tax_status") in UNTAXED or product.get("tax_class") == "zero-rate"
+    if displayed != entered or is_untaxed:
+        pair = PricePair(entered, displayed)
+    else:  # the shop may have left out the VAT, for lack of a visitor's location
+        pair = PricePair(entered, regular=_read_regular_price(product, sent.currency))
+    listed = replace(sent.listed, tax=stated.tax or sent.listed.tax, basis=sent.listed.basis or stated.basis)
+    return replace(sent, listed=listed, price=displayed, pair=pair)
+
+
+def _read_regular_price(product: dict[str, Any], currency: str) -> Decimal | None:
+    try:
+        return webhook_fields.price(product.get("regular_price"), "regular_price", currency)
+    except FeedError:
+        return None  # it is only a hint
 
 
 def _is_sold(product: dict[str, Any]) -> bool:
@@ -83,14 +115,26 @@ def _family(
         parent = product.get("parent_id")
         if not (isinstance(parent, Number) and parent.text.strip("0")):
             return None
-        parent_id = f"woocommerce/{webhook_fields.numeric_id(parent, 'parent_id')}"
         is_hidden = product.get("catalog_visibility") in OUTSIDE_CATALOGUE
-        return ProductFamily(parent_id, is_variation=True, is_sold=not is_hidden, texts=texts)
-    named = product.get("variations")
-    ids = (
-        [f"woocommerce/{each.text}" for each in named if isinstance(each, Number)] if isinstance(named, list) else None
+        is_draft = bool(DRAFT_LINK.search(webhook_fields.link(product.get("permalink"))))
+        return ProductFamily(
+            system_id(webhook_fields.numeric_id(parent, "parent_id")),
+            is_variation=True,
+            is_sold=not (is_hidden or is_draft),
+            shares_stock=product.get("manage_stock") == "parent",
+            texts=texts,
+        )
+    named, ids = product.get("variations"), None
+    if isinstance(named, list):
+        ids = frozenset(system_id(each.text) for each in named if isinstance(each, Number))
+    return ProductFamily(
+        source_id,
+        is_sold=is_sold,
+        in_stock=product.get("stock_status") != "outofstock",
+        shares_stock=product.get("manage_stock") is True,
+        variations=ids,
+        texts=texts,
     )
-    return ProductFamily(source_id, is_sold=is_sold, variations=None if ids is None else frozenset(ids), texts=texts)
 
 
 def _read_texts(product: dict[str, Any]) -> ProductTexts:

@@ -1,0 +1,99 @@
+"""Decides what visitors pay for a price that a WooCommerce shop has sent as its merchant entered it. Pure.
+
+A merchant may enter prices without VAT, and show them with it. The shop's list has the shown price, an export has the
+entered one, and a webhook has both. But a webhook is written without a visitor, so in a shop that takes the VAT from
+the visitor's location, it may show the entered price too.
+
+So an entered price counts only if we know how it relates to the shown one. Otherwise we read the shop's list.
+"""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import NamedTuple
+
+from pricing.money.tax_rates import find_tax_factor, round_to_cent
+from pricing.names.listed import PricePair
+
+
+class ShopEvidence(NamedTuple):
+    """Whether we can read a shop's list, and how many of its products show their entered price or another one."""
+
+    has_list: bool
+    agreeing: int = 0
+    differing: int = 0
+
+    @property
+    def shows_other_prices(self) -> bool:
+        return self.differing > self.agreeing
+
+
+def settle(sent: PricePair, known: PricePair, shop: ShopEvidence) -> PricePair | None:
+    """Returns a listing's new pair of prices, or None if we cannot tell what visitors see.
+
+    A result without a shown price means that nothing speaks against the entered one.
+    """
+    if sent.entered is None:
+        return _pair_listed_price(sent.shown, known)
+    if sent.shown is not None:
+        return PricePair(sent.entered, sent.shown)
+    if known.shown is None:
+        if shop.has_list or shop.shows_other_prices:
+            return None
+        return PricePair(sent.entered)
+    if sent.entered == known.entered:
+        return known
+    if _is_shown_as_entered(sent, known, shop):
+        return PricePair(sent.entered, sent.entered)
+    if shop.has_list:
+        return None
+    return _add_same_tax(sent.entered, known)
+
+
+def _pair_listed_price(shown: Decimal | None, known: PricePair) -> PricePair:
+    """Keeps the entered price only if it belongs to the price in the shop's list."""
+    if known.entered is None or shown is None:
+        return PricePair(shown=shown)
+    is_unchanged = shown == known.shown
+    is_answer = known.shown is None and (shown == known.entered or _find_factor(known.entered, shown) is not None)
+    if is_unchanged or is_answer:
+        return PricePair(known.entered, shown)
+    return PricePair(shown=shown)
+
+
+def _is_shown_as_entered(sent: PricePair, known: PricePair, shop: ShopEvidence) -> bool:
+    """Returns whether visitors see a new entered price as it is, given what they saw before."""
+    if known.entered == known.shown:
+        return True
+    has_entered_shown_price = known.shown in (sent.entered, sent.regular)
+    if known.entered is not None:
+        # The merchant has begun to enter prices with VAT, or has raised this one by as much. A list can tell.
+        return has_entered_shown_price and not shop.has_list
+    return has_entered_shown_price or (not shop.has_list and shop.agreeing > shop.differing)
+
+
+def _add_same_tax(entered: Decimal, known: PricePair) -> PricePair | None:
+    """Calculates the shown price with the rate of VAT that the product had at its last price."""
+    if known.entered is None or known.shown is None:
+        return None
+    factor = _find_factor(known.entered, known.shown)
+    if factor is None:
+        return None
+    return PricePair(entered, round_to_cent(entered * factor))
+
+
+def _find_factor(entered: Decimal, shown: Decimal) -> Decimal | None:
+    """Returns a factor below 1 for a shop that enters prices with VAT and shows them without."""
+    if entered < shown:
+        return find_tax_factor(entered, shown)
+    factor = find_tax_factor(shown, entered)
+    if factor is None:
+        return None
+    return 1 / factor
+
+
+def is_restated(old_price: Decimal | None, known: PricePair, settled: PricePair) -> bool:
+    """Returns whether a listing's price falls only because we have learnt that visitors see it without VAT."""
+    if old_price is None or known.shown is not None or settled.shown is None:
+        return False
+    return old_price == settled.entered and find_tax_factor(settled.shown, old_price) is not None

@@ -1,0 +1,116 @@
+"""Replaces the prices that a WooCommerce merchant has entered by those that visitors see, before they are recorded.
+
+Webhooks and the importer call it with the listings that shop_products.py has locked. The rule is in
+shown_price_rules.py.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+from typing import NamedTuple
+
+from django.db.models import Count, F, Q
+
+from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
+from pricing.listings import list_checks, shown_price_rules, state
+from pricing.listings.shown_price_rules import ShopEvidence
+from pricing.models import Listing, Merchant
+from pricing.money.tax_rates import find_tax_factor
+from pricing.names.listed import ListedPrice, PricePair
+
+
+class SettledPrices(NamedTuple):
+    """`doubted` are the prices that must not be recorded. `has_list`: the shop's list is going to replace them."""
+
+    prices: list[ListedPrice]
+    doubted: list[ListedPrice]
+    has_list: bool = False
+
+
+def settle(
+    merchant: Merchant, prices: Sequence[ListedPrice], listings: Mapping[str, Listing], *, is_export: bool = False
+) -> SettledPrices:
+    """Sorts the prices into those that we know and those in doubt. `listings` are by source ID. Changes nothing."""
+    shop = ShopEvidence(has_list=False)
+    if any(price.pair and price.pair.shown is None for price in prices):
+        shop = load_evidence(merchant)
+    settled = SettledPrices([], [], shop.has_list)
+    for price in prices:
+        if price.pair is None:
+            settled.prices.append(price)
+            continue
+        listing = listings.get(price.source_id)
+        known = state.price_pair(listing) if listing else PricePair()
+        is_on_sale = listing is not None and listing.price is not None
+        if is_export and shop.has_list and not is_on_sale:
+            pair = None  # the product may have a password, which an export does not show
+        else:
+            pair = shown_price_rules.settle(price.pair, known, _evidence_for(price, known, shop, merchant))
+        if pair is not None:
+            settled.prices.append(_with_pair(price, pair, listing, is_export=is_export))
+        elif state.has_price(price):
+            settled.doubted.append(price)
+        else:  # it ends the offer, whatever its price is
+            settled.prices.append(replace(price, pair=known if known.shown else price.pair))
+    return settled
+
+
+def load_evidence(merchant: Merchant) -> ShopEvidence:
+    if list_checks.has_list(merchant):
+        return ShopEvidence(has_list=True)
+    paired = Listing.objects.filter(merchant=merchant, entered_price__isnull=False, shown_price__isnull=False)
+    agrees = Q(entered_price=F("shown_price"))
+    counts = paired.aggregate(agreeing=Count("pk", filter=agrees), differing=Count("pk", filter=~agrees))
+    return ShopEvidence(has_list=False, **counts)
+
+
+def ask_list(merchant: Merchant, settled: SettledPrices, listings: Mapping[str, Listing], *, now: datetime) -> None:
+    """Has the shop's list read for the doubted prices. Their listings remember them, to be paired with its answer."""
+    if not (settled.doubted and settled.has_list):
+        return
+    waiting = []
+    for price in settled.doubted:
+        listing = listings.get(price.source_id)
+        if listing is None or state.is_older(price, listing):
+            continue
+        listing.entered_price, listing.shown_price = price.price, None
+        listing.occurred_at = min(price.occurred_at, now)  # a list from before is no answer
+        listing.price_digest = None
+        waiting.append(listing)
+    state.save(waiting)
+    list_checks.ask_for_check(merchant, now=now)
+
+
+def _evidence_for(price: ListedPrice, known: PricePair, shop: ShopEvidence, merchant: Merchant) -> ShopEvidence:
+    """Ignores the shop's other products for a price that is published as one without tax, and replaces no shown one."""
+    is_labelled = (price.listed.tax or price.tax or merchant.tax) == TAX_EXCLUDED
+    if is_labelled and known.shown is None:
+        return ShopEvidence(shop.has_list)
+    return shop
+
+
+def _with_pair(price: ListedPrice, pair: PricePair, listing: Listing | None, *, is_export: bool) -> ListedPrice:
+    """Returns the price with the amount that visitors see, and with what we know of its tax."""
+    settled = replace(price, pair=pair, tax=_infer_tax(pair) or price.tax)
+    if listing is None:
+        return settled
+    if shown_price_rules.is_restated(listing.price, state.price_pair(listing), pair):
+        settled = replace(settled, is_restated=True)
+    if price.price is not None and pair.shown not in (None, price.price):
+        # What the source says about tax is true of the entered price only.
+        settled = replace(settled, price=pair.shown, listed=replace(price.listed, tax=listing.tax))
+    if is_export:
+        settled = replace(settled, listed=state.keep_suffix(settled.listed, state.listing_details(listing)))
+    return settled
+
+
+def _infer_tax(pair: PricePair) -> str:
+    if pair.entered is None or pair.shown is None:
+        return ""
+    if find_tax_factor(pair.entered, pair.shown):
+        return TAX_INCLUDED
+    if find_tax_factor(pair.shown, pair.entered):
+        return TAX_EXCLUDED
+    return ""

@@ -1,0 +1,1 @@
+"""Model shops that change, and report it by their list, their webhooks and their export as the real systems do."""

@@ -1,0 +1,158 @@
+"""A WooCommerce shop, after the responses of WooCommerce 9.8 and 11.0.
+
+Its webhooks have fractions of a second, so that tests need not wait. The real ones have whole seconds.
+"""
+
+import json
+from decimal import ROUND_HALF_UP, Decimal
+
+from django.utils import timezone
+
+from tests.helpers.model_shops.products import Product, Variant
+from tests.helpers.model_shops.shop import ModelShop
+
+LIST = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
+HEADER = ["ID", "Type", "SKU", "Name", "Published", "Visibility in catalog", "In stock?", "Stock", "Sale price"]
+HEADER += ["Regular price", "Parent", "Attribute 1 name", "Attribute 1 value(s)"]
+PUBLISHED = {"publish": 1, "private": 0, "draft": -1}
+
+
+class WooCommerceShop(ModelShop):
+    """`tax_factor` leads from an entered price to the shown one.
+
+    While `has_location` is false, webhooks are written as cron does in a shop that geolocates: without VAT.
+    """
+
+    system = "woocommerce"
+    delivery_header, topic_header = "X-WC-Webhook-Delivery-ID", "X-WC-Webhook-Topic"
+
+    def __init__(self, site, products: list[Product], *, tax_factor: Decimal | str = "1", suffix: str = "") -> None:
+        super().__init__(site, products)
+        self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
+
+    def shown(self, entered: Decimal) -> Decimal:
+        return (entered * self.tax_factor).quantize(Decimal("0.01"), ROUND_HALF_UP)
+
+    def price_html(self, variant: Variant, *, has_location: bool = True) -> str:
+        def amount(entered: Decimal) -> str:
+            sign = '<span class="woocommerce-Price-currencySymbol">&#36;</span>'
+            price = self.shown(entered) if has_location else entered
+            return f'<span class="woocommerce-Price-amount amount"><bdi>{sign}{price:.2f}</bdi></span>'
+
+        suffix = f' <small class="woocommerce-price-suffix">{self.suffix}</small>' if self.suffix else ""
+        if variant.sale is None:
+            return amount(variant.regular) + suffix
+        regular, sale = amount(variant.regular), amount(variant.sale)
+        return (
+            f'<del aria-hidden="true">{regular}</del> <span class="screen-reader-text">Original price was: {regular}.'
+            f'</span><ins aria-hidden="true">{sale}</ins><span class="screen-reader-text">Current price is: {sale}.'
+            f"</span>{suffix}"
+        )
+
+    def permalink(self, product: Product, variant: Variant | None = None) -> str:
+        query = f"post_type=product&p={product.id}" if product.status == "draft" else f"product={product.handle}"
+        choice = f"&attribute_pa_size={variant.size}" if variant and variant.size else ""
+        return self.site.url(f"/?{query}{choice}")
+
+    def publish_list(self) -> None:
+        """The variations of all products are listed, whether the product is public or not."""
+        products, variations = [], []
+        for product in self.products:
+            entry = self._entry(product, product.variants[0]) | {"is_password_protected": product.has_password}
+            if product.has_sizes:
+                entry |= {"id": product.id, "type": "variable"}
+                for variant in product.variants:
+                    own = {"type": "variation", "parent": product.id, "variation": f"Size: {variant.size}"}
+                    variations.append(self._entry(product, variant) | own)
+            if product.status == "publish":
+                products.append(entry)
+        self.site.shows("/", b'<!doctype html><link rel="https://api.w.org/" href="/wp-json/">')
+        for query, entries in (("catalog_visibility=catalog", products), ("type=variation", variations)):
+            self.site.shows(f"{LIST}&{query}", json.dumps(entries).encode(), headers={"X-WP-TotalPages": "1"})
+
+    def _entry(self, product: Product, variant: Variant) -> dict:
+        cents = str(int(self.shown(variant.entered) * 100))
+        return {
+            "id": variant.id,
+            "type": "simple",
+            "name": product.name,
+            "permalink": self.permalink(product, variant),
+            "prices": {"price": cents, "currency_code": "USD", "currency_minor_unit": 2},
+            "price_html": self.price_html(variant),
+            "is_purchasable": True,
+            "is_in_stock": product.stock_of(variant) > 0,
+        }
+
+    def export_rows(self) -> list[list]:
+        rows = [HEADER]
+        for product in self.products:
+            state = [PUBLISHED[product.status], "visible"]
+            if product.has_sizes:
+                sizes = ", ".join(variant.size for variant in product.variants)
+                stock = "" if product.shared_stock is None else product.shared_stock
+                rows.append([product.id, "variable", "", product.name, *state, 1, stock, "", "", "", "Size", sizes])
+            for variant in product.variants:
+                stock = [int(product.stock_of(variant) > 0), "parent" if variant.stock is None else variant.stock]
+                cells = [*stock, variant.sale or "", variant.regular]
+                if product.has_sizes:
+                    name, parent = f"{product.name} - {variant.size}", f"id:{product.id}"
+                    rows.append([variant.id, "variation", "", name, 1, "visible", *cells, parent, "Size", variant.size])
+                else:
+                    rows.append([variant.id, "simple", f"sku-{variant.id}", product.name, *state, *cells, "", "", ""])
+        return rows
+
+    def report_product(self, product: Product) -> dict:
+        document = self.document(product, product.variants[0])
+        document |= {"status": product.status, "post_password": "secret" if product.has_password else ""}
+        if product.has_sizes:
+            # With a stock of its own, a product ignores that of its variations.
+            stock = product.shared_stock
+            in_stock = any(each.stock for each in product.variants) if stock is None else stock > 0
+            document |= {
+                "id": product.id,
+                "type": "variable",
+                "variations": [variant.id for variant in product.variants],
+                "attributes": [{"name": "Size", "options": [variant.size for variant in product.variants]}],
+                "manage_stock": stock is not None,
+                "stock_quantity": stock,
+                "stock_status": "instock" if in_stock else "outofstock",
+            }
+        return self.send("product.updated", document)
+
+    def report_variant(self, product: Product, variant: Variant) -> dict:
+        """A variation is published whatever its product is."""
+        if not product.has_sizes:
+            return self.report_product(product)
+        own = {
+            "type": "variation",
+            "parent_id": product.id,
+            "name": f"{product.name} - {variant.size}",
+            "attributes": [{"name": "Size", "option": variant.size}],
+        }
+        return self.send("product.updated", self.document(product, variant) | own)
+
+    def report_creation(self, product: Product) -> None:
+        for variant in product.variants if product.has_sizes else ():
+            self.report_variant(product, variant)
+        self.report_product(product)
+
+    def report_deletion(self, product: Product) -> None:
+        for id_ in dict.fromkeys([*(variant.id for variant in product.variants), product.id]):
+            self.send("product.deleted", {"id": id_})
+
+    def document(self, product: Product, variant: Variant) -> dict:
+        return {
+            "id": variant.id,
+            "type": "simple",
+            "name": product.name,
+            "status": "publish",
+            "permalink": self.permalink(product, variant),
+            "date_modified_gmt": timezone.now().replace(tzinfo=None).isoformat(),
+            "price": str(variant.entered),
+            "regular_price": str(variant.regular),
+            "price_html": self.price_html(variant, has_location=self.has_location),
+            "tax_status": "taxable",
+            "manage_stock": "parent" if variant.stock is None else True,
+            "stock_quantity": product.stock_of(variant),
+            "stock_status": "instock" if product.stock_of(variant) else "outofstock",
+        }

@@ -1,0 +1,235 @@
+"""A shop's product is one listing, at the price that visitors see, whether a list, a webhook or an export brings it."""
+
+from decimal import Decimal
+
+import pytest
+from django.core import mail
+from django.db import connection
+
+from jobs.testing import published
+from pricing.catalogues import report
+from pricing.events import CHECK_SOURCE, PRICE_CHANGED
+from pricing.models import AnyOffer, CatalogueSettings, Listing, Merchant, Wine
+from tests.helpers import cast
+from tests.helpers.catalogues.importing import csv, taken
+from tests.helpers.model_shops.products import simple, with_sizes
+from tests.helpers.model_shops.shopify import ShopifyShop
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+BOTTLE, MAGNUM = (1, 750), (1, 1500)
+both_systems = pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+
+
+def watch(shop, target, **fields):
+    shop.settle()
+    cast.alert(target, wine=Wine.objects.get(name__endswith=" 1", size_ml=750), **fields)
+
+
+def subjects(shop):
+    shop.settle()
+    return [email.subject for email in mail.outbox]
+
+
+def put_on_sale(shop, product, price):
+    product.variants[0].sale = price and Decimal(price)
+    return shop.report_variant(product, product.variants[0])
+
+
+def sell_out(shop, product):
+    product.variants[0].stock = 0
+    return shop.report_product(product)
+
+
+@both_systems
+def test_no_copy_from_an_export_takes_over_but_another_product_of_the_wine_does(site, system):
+    wine, other = simple(11, 1, 45), simple(12, 1, 50)
+    wine.variants[0].sale = Decimal(35)
+    shop = system(site, [wine, other])
+    shop.send_export()
+    put_on_sale(shop, wine, None)
+    watch(shop, "38")
+    [result] = sell_out(shop, wine)["results"]
+    assert result["listing"] in ("woocommerce/11", "shopify/11/111")
+    assert (shop.offers(), subjects(shop), Listing.objects.count()) == ({BOTTLE: 50}, [], 2)
+
+
+@both_systems
+def test_a_report_names_a_joined_listing_by_the_id_of_the_export(site, system):
+    shop = system(site, [simple(11, 1, 45), simple(13, 2, 50)])
+    CatalogueSettings.objects.create(merchant=shop.merchant, smallest_share=1)
+    shop.report_product(shop.products[0])
+    shop.send_export()
+    shop.report_product(shop.products.pop(0))
+    assert report.as_json(shop.send_export())["absent_listings"] in (["11"], ["sku-11"])
+
+
+def test_no_row_of_another_price_list_takes_over_from_a_webhook(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 45)])
+    taken(shop.merchant, csv(f"A1,{wine.name},75cl,2019,35,USD"))
+    shop.report_product(wine)
+    sell_out(shop, wine)
+    assert shop.offers() == {}
+
+
+def test_a_purchase_of_the_dearer_product_leaves_the_cheaper_one_on_offer(site):
+    shop = WooCommerceShop(site, [simple(11, 1, 30), simple(12, 1, 40)])
+    for product in shop.products:
+        shop.report_product(product)
+    assert shop.offers() == {BOTTLE: 30}
+
+
+def test_a_shopify_product_with_the_handle_and_sku_of_a_deleted_one_is_one_listing(site):
+    shop = ShopifyShop(site, [old := simple(11, 1, 45)])
+    shop.send_export()
+    shop.report_product(old)
+    shop.report_deletion(old)
+    again = shop.document(old) | {"id": 77}
+    shop.send_now("products/create", again)
+    shop.send_export()
+    assert list(Listing.objects.values_list("source_id", "system_id")) == [("sku-11", "shopify/77/111")]
+
+
+def test_a_net_export_keeps_the_prices_of_webhooks_and_tells_the_merchant(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 25), simple(12, 2, 10)], tax_factor="1.2")
+    shop.report_product(wine)
+    watch(shop, "28")
+    answer = report.as_json(shop.send_export())
+    assert (shop.offers(), subjects(shop)) == ({BOTTLE: 30}, [])
+    assert [row["listing"] for row in answer["rejections"]] == ["12"]
+    assert any("ask us to follow your shop" in note for note in answer["notes"])
+
+    wine.variants[0].sale = Decimal(20)
+    shop.send_export()
+    [subject] = subjects(shop)
+    assert "$24.00" in subject
+
+
+def test_a_webhook_without_vat_makes_us_read_the_list_once_and_a_real_drop_arrives(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 25), other := simple(12, 2, 10)], tax_factor="1.2")
+    shop.follow()
+    shop.has_location = False
+    watch(shop, "28")
+    checks = len(published(CHECK_SOURCE))
+    answers = [shop.report_product(product)["results"][0]["reason"] for product in (wine, other, wine)]
+    assert answers == ["tax unclear"] * 3
+    assert (subjects(shop), len(published(CHECK_SOURCE))) == ([], checks + 1)
+    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
+
+    put_on_sale(shop, wine, 20)
+    [subject] = subjects(shop)
+    assert "$24.00" in subject
+
+
+def test_a_doubt_that_arises_during_a_check_gets_another(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 25)], tax_factor="1.2")
+    shop.follow()
+    shop.has_location = False
+    [page] = [path for path in site.answers if "catalog" in path]
+    stale = site.answers[page]
+    stale.before = lambda: run_and_disconnect(put_on_sale, shop, wine, 20)
+    site.first[page] = [stale]
+    shop.publish_list = lambda: None
+    wine.variants[0].sale = Decimal(20)
+    WooCommerceShop.publish_list(shop)
+    shop.check()
+    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 24}, None)
+
+
+def run_and_disconnect(function, *arguments):
+    try:
+        function(*arguments)
+    finally:
+        connection.close()
+
+
+def test_a_sale_in_a_gross_shop_and_a_webhook_without_price_html_need_no_list(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30), other := simple(12, 2, 30)])
+    shop.follow()
+    put_on_sale(shop, wine, 25)
+    shop.send("product.updated", shop.document(other, other.variants[0]) | {"price": "20", "price_html": None})
+    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 25, (2, 750): 20}, None)
+
+
+def test_a_price_that_is_only_shown_without_vat_is_no_drop(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)], tax_factor=1 / Decimal("1.2"), suffix="ex VAT")
+    shop.send_export()
+    watch(shop, None, kind="any")
+    shop.report_product(wine)
+    assert (shop.offers(), subjects(shop)) == ({BOTTLE: 25}, [])
+    assert published(PRICE_CHANGED)[-1].body["old_price_usd"] is None
+    put_on_sale(shop, wine, 24)
+    [subject] = subjects(shop)
+    assert "$20.00" in subject
+
+
+def test_an_export_keeps_the_terms_that_the_shop_shows_beside_its_prices(site):
+    shop = WooCommerceShop(site, [with_sizes(20, 1, 30, 60)], suffix="in bond")
+    shop.report_creation(shop.products[0])
+    shop.send_export()
+    assert list(AnyOffer.objects.values_list("terms", "withdrawn_at")) == [("in_bond", None)] * 2
+
+
+def test_prices_with_vat_say_so_although_the_merchant_enters_them_without(site):
+    shop = WooCommerceShop(site, [simple(11, 1, 25)], tax_factor="1.2")
+    Merchant.objects.update(tax="excluded")
+    shop.report_product(shop.products[0])
+    assert AnyOffer.objects.values_list("price_usd", "tax").get() == (30, "included")
+
+
+def test_a_shop_that_has_sent_exports_can_be_followed_and_stays_so_after_the_next(site):
+    shop = WooCommerceShop(site, [simple(11, 1, 25), simple(12, 2, 10, has_password=True)], tax_factor="1.2")
+    CatalogueSettings.objects.create(merchant=shop.merchant, smallest_share=1)
+    shop.send_export()
+    shop.follow()
+    assert "We follow your shop" in report.notes(shop.send_export())[0]
+    assert (shop.offers(), shop.source.stopped_at) == ({BOTTLE: 30}, None)
+
+
+@pytest.mark.parametrize("hidden", [{"status": "draft"}, {"has_password": True}, {"status": "private"}])
+def test_a_variation_that_the_list_lacks_waits_for_its_product(site, hidden):
+    shop = WooCommerceShop(site, [simple(11, 2, 25), club := with_sizes(20, 1, 15, 30, **hidden)], tax_factor="1.2")
+    shop.follow()
+    shop.report_variant(club, club.variants[0])
+    assert BOTTLE not in shop.offers()
+    club.status, club.has_password = "publish", False
+    shop.report_product(club)
+    assert shop.offers()[BOTTLE] == 18
+
+
+def test_a_variation_of_a_draft_is_no_offer_in_a_shop_that_we_do_not_follow(site):
+    shop = WooCommerceShop(site, [draft := with_sizes(20, 1, 15, 30, status="draft")])
+    shop.report_variant(draft, draft.variants[0])
+    assert shop.offers() == {}
+
+
+def test_a_variation_of_a_scheduled_product_stays_once_the_list_has_it(site):
+    shop = WooCommerceShop(site, [simple(11, 2, 25), later := with_sizes(20, 1, 15, 30, status="draft")])
+    shop.follow()
+    shop.report_creation(later)
+    later.status = "publish"
+    shop.check()
+    put_on_sale(shop, later, 12)
+    assert shop.offers()[BOTTLE] == 12
+
+
+def test_variations_end_and_return_with_their_shared_stock_unless_they_have_their_own(site):
+    shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 24, 50, shared_stock=1)])
+    wine.variants[1].stock = 3
+    shop.report_creation(wine)
+    wine.shared_stock = 0
+    shop.report_product(wine)
+    assert shop.offers() == {MAGNUM: 50}
+    put_on_sale(shop, wine, 22)
+    wine.shared_stock = 5
+    shop.report_product(wine)
+    assert shop.offers() == {BOTTLE: 22, MAGNUM: 50}
+
+
+def test_the_list_ends_a_product_that_only_a_webhook_has_brought(site):
+    shop = WooCommerceShop(site, [simple(11, 2, 25)], tax_factor="1.2")
+    shop.follow()
+    shop.report_product(simple(12, 1, 10))
+    assert BOTTLE in shop.offers()
+    shop.check()
+    assert BOTTLE not in shop.offers()
