@@ -3,7 +3,17 @@ from pathlib import Path
 
 HERE = Path(__file__).parent
 # The commits of the released versions, oldest first. Each has a folder here.
-RELEASES = ["2be6da4", "beb14174", "df7fc0de", "1f610429", "11fbfea6", "1fc17b80", "0b39d585", "fd18c854"]
+RELEASES = [
+    "2be6da4",
+    "beb14174",
+    "df7fc0de",
+    "1f610429",
+    "11fbfea6",
+    "1fc17b80",
+    "0b39d585",
+    "fd18c854",
+    "ae1b4f3a",
+]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]
 

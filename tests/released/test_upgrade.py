@@ -736,3 +736,31 @@ def test_its_people_find_the_prices_of_their_pasted_pages(upgraded: Values) -> N
     for alert_id, price in ((86, "$54.00"), (87, "$90.00")):
         alert = Alert.objects.get(pk=alert_id)
         assert price in signed_in(alert.user.email).get(f"/wines/{alert.wine_id}").text
+
+
+@pytest.mark.parametrize("upgraded", ["ae1b4f3a"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_six_waiting_deliveries_give_three_emails_and_prepare_the_imported_cellar(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 6
+    assert collect_emails() == [(CHARLIE, "$18"), (INES, "$51"), (NOOR, "$51")]
+    assert list(TaskRecord.objects.values_list("status", flat=True)) == ["SUCCESSFUL"]
+    assert not Delivery.objects.exists()
+    assert Bottle.objects.filter(cellar__owner__email=ALICE).count() == 200
+
+
+@pytest.mark.parametrize("upgraded", ["ae1b4f3a"], indirect=True)
+def test_its_backfills_keep_a_chosen_wine_a_removed_match_and_the_wines_of_its_sitemap(upgraded: Values) -> None:
+    for job in CONVERSIONS:
+        call_command("run_job", job.name, stdout=StringIO(), stderr=StringIO())
+    matches = Bottle.objects.filter(pk__in=[21, 22]).order_by("pk").values_list("wine", "relative")
+    assert list(matches) == [("wn_6ec45235d603", "wn_6ec45235d603"), (None, None)]
+    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8164", withdrawn_at=None)
+    assert dict(offers.values_list("wine", "price_usd")) == {"wn_7d0145285ae5": 33, "wn_f904978f0dc7": 29}
+
+
+@pytest.mark.parametrize("upgraded", ["ae1b4f3a"], indirect=True)
+def test_its_pasted_pages_keep_their_prices_beside_a_longer_title_a_stock_and_a_charge(upgraded: Values) -> None:
+    assert "$68.00" in signed_in(PERSON).get("/cellar/bottles/23", follow=True).text
+    for alert_id, price in ((86, "$42.00"), (87, "$31.00")):
+        alert = Alert.objects.get(pk=alert_id)
+        assert price in signed_in(alert.user.email).get(f"/wines/{alert.wine_id}").text

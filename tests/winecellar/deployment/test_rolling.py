@@ -299,22 +299,22 @@ from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
-WINES = ("wn_41e78a7b2c37", "wn_69f1405aceaf", "wn_093faddc9bf7")
+WINES = ("wn_6ec45235d603", "wn_5dd1eb892dd0", "wn_df401498aa61")
 
 def watch():
     Alert.objects.filter(wine__in=WINES).delete()
-    now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(23), "currency": "USD"}
+    now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(46), "currency": "USD"}
     bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
-    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("almenara")), now=now)
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("brisemont")), now=now)
     wine = Wine.objects.get(pk=WINES[1])
     create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1301")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1401")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1301")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1401")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
@@ -328,7 +328,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Salgueiral" in email.body for email in mail.outbox)
+    assert not any("Verdalba" in email.body for email in mail.outbox)
 """
 
 
@@ -344,12 +344,12 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     for release in releases:
         code = release.manage("shell", "-v", "0", "-c", "import alerts; print(alerts.__file__)")
         assert Path(code) == release.folder / "alerts/__init__.py", "each release runs its own code"
-    assert run(before, "watch(); finish(); send(22)") == ["emails: 15 27 61"]
-    assert run(after, "finish(); send(21); finish()") == ["emails: 22 22", "emails:"]
+    assert run(before, "watch(); finish(); send(44)") == ["emails: 18"]
+    assert run(after, "finish(); send(42); finish()") == ["emails: 44 44", "emails:"]
     before.manage("migrate", "-v", "0")  # as when an old host restarts
-    run(before, "send(15)")
+    run(before, "send(30)")
     run(after, "assert run_pending('alert-matching') == 3")
-    assert run(before, "finish(); sell_out(); finish()") == ["emails: 15 15", "emails:"]
+    assert run(before, "finish(); sell_out(); finish()") == ["emails: 30 30", "emails:"]
     # Each release knows of a sell-out that the other has seen, so the return is no news.
-    assert run(after, "send(15); finish(); sell_out(); finish()") == ["emails:", "emails:"]
-    assert run(before, "send(15); finish(); send(12); finish()") == ["emails:", "emails: 12 12"]
+    assert run(after, "send(30); finish(); sell_out(); finish()") == ["emails:", "emails:"]
+    assert run(before, "send(30); finish(); send(24); finish()") == ["emails:", "emails: 24 24"]
