@@ -218,6 +218,7 @@ def _find_variant(followed: FollowedBottle, reading: Reading | MissingError, now
     variant = find_variant(pin, reading)
     if variant.is_price_unread:
         raise UnreadPriceError(labels.VARIANT_PRICE_UNREAD)
+    older_pins.forget_tax_flag(followed, reading, variant)
     older_pins.update_reading(followed, reading, variant)
     if may_have_sold_out(stored.load_pin(followed.pin), reading, variant):
         raise UnreadPriceError(labels.MAYBE_SOLD_OUT)

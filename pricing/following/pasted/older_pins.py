@@ -7,16 +7,19 @@ from dataclasses import replace
 from datetime import datetime
 
 from pricing import callbacks
+from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
 from pricing.following.pasted import prices, publishing, stored
 from pricing.following.pasted.bottles import read_bottle
-from pricing.following.pasted.pins import Pin, Reading
-from pricing.following.pasted.shown_pins import can_find_again
+from pricing.following.pasted.pins import Pin, Reading, change_variants
+from pricing.following.pasted.shown_pins import can_find_again, has_lost_sale_label
 from pricing.following.product_pages.bottles_left import has_stock_count
 from pricing.following.product_pages.captions import shown_packing, without_amount
 from pricing.following.product_pages.counts import without_other_counts
+from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.document import clean_text
 from pricing.following.product_pages.places import read_label
 from pricing.following.product_pages.product import AmountPlace, Variant
+from pricing.following.product_pages.tax_flag import WITHOUT_TAX
 from pricing.models import AnyOffer, FollowedBottle, Wine
 from pricing.names.bottle_sizes import UnclearSizeError, find_packing
 from pricing.terms import Terms
@@ -43,15 +46,40 @@ def forget_other_counts(followed: FollowedBottle, *, now: datetime) -> bool:
     return True
 
 
+def forget_tax_flag(followed: FollowedBottle, reading: Reading, variant: Variant) -> None:
+    """Takes “ex VAT” out of the pin and its offer if only an unreliable flag says so. The caller saves the pin.
+
+    A price that says nothing about tax would leave both as they are. No event is published, since the price stays.
+    """
+    pin = stored.load_pin(followed.pin)
+    is_unlabelled = reading.product.ignores_tax_flag and not read_details(reading.product, variant).tax
+    if not (is_unlabelled and pin.variant.shown_as.endswith(WITHOUT_TAX)):
+        return
+    followed.pin = stored.dump(change_variants(pin, _without_tax_flag))
+    offers = AnyOffer.objects.filter(
+        wine=prices.wine_of(followed),
+        merchant=prices.merchant_of(followed),
+        terms=stored.load_bottle(followed.details).terms,
+    )
+    offers.filter(tax=TAX_EXCLUDED).update(tax=TAX_UNKNOWN)
+
+
+def _without_tax_flag(variant: Variant) -> Variant:
+    return replace(variant, shown_as=variant.shown_as.removesuffix(WITHOUT_TAX).rstrip(" ·"))
+
+
 def update_reading(followed: FollowedBottle, reading: Reading, variant: Variant) -> None:
     """Gives the pin the notices of a page that still has the price of its offer. The caller saves the pin.
 
     Without markup, it takes the whole reading: an instalment may have counted as a condition, or a charge as a price.
+    A sentence for screen readers may have been its label.
     """
     pin, product = stored.load_pin(followed.pin), reading.product
     old = pin.reading.product
     is_up_to_date = old.notices is not None and (old.is_marked_up or old.is_as_marked_up is not None)
-    if is_up_to_date or not (variant.in_stock and _is_known_price(followed, pin, variant)):
+    if is_up_to_date and not has_lost_sale_label(old, pin.variant, product, variant):
+        return
+    if not (variant.in_stock and _is_known_price(followed, pin, variant)):
         return
     if product.places and variant.price == pin.variant.price and can_find_again(product, variant):
         followed.pin = stored.dump(Pin(reading, variant))
@@ -75,11 +103,9 @@ def _correct_pin(pin: Pin) -> Pin:
     places = zip(old.places, old.variants, strict=False)  # a page with markup has none
     product = replace(
         old,
-        variants=tuple(map(_correct_variant, old.variants)),
-        selected=old.selected and _correct_variant(old.selected),
         places=tuple(_correct_place(place, each) if each == pin.variant else place for place, each in places),
     )
-    return replace(pin, reading=replace(pin.reading, product=product), variant=_correct_variant(pin.variant))
+    return change_variants(replace(pin, reading=replace(pin.reading, product=product)), _correct_variant)
 
 
 def _correct_variant(variant: Variant) -> Variant:

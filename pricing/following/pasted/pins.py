@@ -79,13 +79,15 @@ def rename_pin(pin: Pin, old_text: str, new_text: str) -> Pin:
         return replace(variant, name=variant.name.replace(old_text, new_text))
 
     old = pin.reading.product
-    product = replace(
-        old,
-        name=old.name.replace(old_text, new_text),
-        variants=tuple(map(rename, old.variants)),
-        selected=old.selected and rename(old.selected),
-    )
-    return replace(pin, reading=replace(pin.reading, product=product), variant=rename(pin.variant))
+    product = replace(old, name=old.name.replace(old_text, new_text))
+    return change_variants(replace(pin, reading=replace(pin.reading, product=product)), rename)
+
+
+def change_variants(pin: Pin, change: Callable[[Variant], Variant]) -> Pin:
+    """Changes the pinned variant and all those of its reading alike."""
+    old = pin.reading.product
+    product = replace(old, variants=tuple(map(change, old.variants)), selected=old.selected and change(old.selected))
+    return replace(pin, reading=replace(pin.reading, product=product), variant=change(pin.variant))
 
 
 def may_have_sold_out(pin: Pin, reading: Reading, variant: Variant) -> bool:

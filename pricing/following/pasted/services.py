@@ -21,7 +21,7 @@ FRESH = timedelta(minutes=10)  # a reading of this age is shown to the next user
 
 
 def add_page(*, address: str, now: datetime) -> tuple[PastedPage, Wine | None]:
-    """Returns a page, and its wine if we get the shop's whole list. Otherwise has the page read.
+    """Returns a page, and its wine if the shop's whole list tells which it is. Otherwise has the page read.
 
     Raises SourceRefusedError.
     """
@@ -112,8 +112,9 @@ def lock_page(source_id: int) -> PastedPage:
 def _refuse_page(address: str) -> None:
     if hosts.is_blocked(address):
         raise SourceRefusedError(labels.PAGE_BLOCKED)
-    for merchant in filter(hosts.sends_prices, sources.merchants_at(address)):
-        raise SourceRefusedError(labels.NOT_IN_SHOP_LIST.format(shop=merchant))
+    sender = next(filter(hosts.sends_prices, sources.merchants_at(address)), None)
+    if sender and not shop_lists.find_wines(address):
+        raise SourceRefusedError(labels.NOT_IN_SHOP_LIST.format(shop=sender))
 
 
 def _find_merchant(host: PageHost) -> Merchant:

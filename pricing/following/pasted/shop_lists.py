@@ -10,6 +10,7 @@ from django.db.models import QuerySet
 from pricing.fetching.addresses import without_tracking
 from pricing.following.pasted import documents
 from pricing.following.product_pages.addresses import chosen_options, product_number, split_address, with_options
+from pricing.following.product_pages.variations import OPTION_PREFIX, chosen_attributes
 from pricing.following.sources import services
 from pricing.models import Listing, Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
@@ -19,12 +20,23 @@ VARIANT = "variant="  # Shopify's parameter for another size
 
 
 def find_wine(address: str) -> Wine | None:
-    """Returns the wine on a page of a shop whose whole price list we get, or None. Raises SourceRefusedError."""
-    return next(iter(find_wines(services.read_address(address))), None)
+    """Returns the wine on a page of a shop whose whole price list we get, or None. Raises SourceRefusedError.
+
+    WooCommerce does not put a visitor's choice into the address. So a variation counts only if the address names it.
+    """
+    address = services.read_address(address)
+    listings = _find_listings(address)
+    if any(chosen_attributes(listing.url) for listing in listings):
+        listings = [listing for listing in listings if _names_variation(address, listing.url)]
+    return listings[0].wine if listings else None
 
 
 def find_wines(address: str) -> list[Wine]:
     """Returns the wines of all variants on a page: first the one that the address names, then standard bottles."""
+    return [listing.wine for listing in _find_listings(address) if listing.wine]
+
+
+def _find_listings(address: str) -> list[Listing]:
     path, query, variant = _split_address(address)
     if not (path or query):
         return []
@@ -40,12 +52,15 @@ def find_wines(address: str) -> list[Wine]:
 
     def rank(listing: Listing) -> tuple[bool, bool]:
         assert listing.wine is not None
-        variants = (listing.source_id.rpartition("/")[2], _split_address(listing.url)[2])
-        is_named = _names_combination(address, listing.url) if chosen_options(listing.url) else variant in variants
+        if chosen_options(listing.url):
+            is_named = _names_combination(address, listing.url)
+        elif chosen_attributes(listing.url):
+            is_named = _names_variation(address, listing.url)
+        else:
+            is_named = variant in (listing.source_id.rpartition("/")[2], _split_address(listing.url)[2])
         return not is_named, listing.wine.size_ml != BOTTLE_ML
 
-    found = sorted(Listing.objects.filter(pk__in=same).select_related("wine").order_by("pk"), key=rank)
-    return [listing.wine for listing in found if listing.wine]
+    return sorted(Listing.objects.filter(pk__in=same).select_related("wine").order_by("pk"), key=rank)
 
 
 def _find_combinations(listings: QuerySet[Listing], address: str) -> list[int]:
@@ -64,10 +79,16 @@ def _names_combination(address: str, link: str) -> bool:
     return split_address(address) == split_address(with_options(link, {}))
 
 
+def _names_variation(address: str, link: str) -> bool:
+    """Returns whether the address chooses all options of a WooCommerce variation."""
+    options = chosen_attributes(link)
+    return bool(options) and options.items() <= chosen_attributes(address).items()
+
+
 def _split_address(url: str) -> tuple[str, str, str]:
     """Returns the path, the query and Shopify's variant, without what differs between links to the same page."""
     parts = urlsplit(url)
     parameters = without_tracking(parts.query)
     variant = next((each.removeprefix(VARIANT) for each in parameters if each.startswith(VARIANT)), "")
-    query = "&".join(each for each in parameters if not each.startswith(VARIANT))
+    query = "&".join(each for each in parameters if not each.startswith((VARIANT, OPTION_PREFIX)))
     return _COLLECTION.sub("", parts.path).rstrip("/"), query, variant

@@ -40,6 +40,14 @@ def find_again(before: PageProduct, pinned: Variant, product: PageProduct) -> Va
     return found if found and _is_same_price(before, pinned, product, found) else None
 
 
+def has_lost_sale_label(before: PageProduct, pinned: Variant, product: PageProduct, found: Variant) -> bool:
+    """Returns whether a reduced price had a label when it was confirmed, and has none now."""
+    if not (before.places and product.places):
+        return False
+    old, new = _place_of(before, pinned), _place_of(product, found)
+    return old.is_reduced and new.is_reduced and bool(old.label) and not new.label
+
+
 def _find_in_markup(pinned: Variant, product: PageProduct, *, is_likeliest: bool) -> Variant | None:
     """Returns the pinned variant on a page that has gained markup since it was pinned, or None."""
     found = [variant for variant in product.variants if variant.price == pinned.price]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from enum import Flag, auto
@@ -187,12 +188,28 @@ def _read_pieces(page: LexborHTMLParser) -> Iterator[Piece | None]:
                 waiting.append((None, Looks.PLAIN))
                 yield None
             touches = touches and node.tag in _INLINE and node.tag not in ("td", "th")
-            if node.tag in _UNSEEN:
+            if node.tag in _UNSEEN or _repeats_for_screen_readers(node):
                 continue
             looks |= _looks_of(node)
             if node.tag == "input" and looks & Looks.BUTTON and attribute(node, "value"):
                 yield Piece(attribute(node, "value"), looks)
             waiting += [(child, looks) for child in reversed(list(node.iter(include_text=True)))]
+
+
+def _repeats_for_screen_readers(element: LexborNode) -> bool:
+    """Returns whether it is a sentence with which WordPress repeats the amounts beside it for screen readers.
+
+    Other texts for them stay, since they may be all that we can read of an icon or a button.
+    """
+    if "screen-reader-text" not in attribute(element, "class").split() or element.parent is None:
+        return False
+    own = _count_numbers(element)
+    beside = _count_numbers(element.parent) - own
+    return bool(own) and own.keys() <= beside.keys()
+
+
+def _count_numbers(element: LexborNode) -> Counter[str]:
+    return Counter(number[0] for number in NUMBER.finditer(element.text(separator="\n")))
 
 
 def _looks_of(element: LexborNode) -> Looks:

@@ -29,6 +29,7 @@ from pricing.following.product_pages.shown import ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
 from pricing.following.product_pages.shown_stock import check_stock, list_notices
 from pricing.following.product_pages.shown_terms import add_shown_terms, read_price_terms
+from pricing.following.product_pages.tax_flag import has_unreliable_flag
 from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
 from pricing.following.product_pages.variations import read_variations
@@ -136,9 +137,13 @@ class _VisiblePage:
     def check(self, variants: list[Variant]) -> PageProduct:
         """Corrects the markup's variants. Raises UnreadablePageError."""
         area = confirm_prices(self.area, [variant.price for variant in variants])
+        ignores_tax_flag = has_unreliable_flag(self.page, variants, area)
+        if ignores_tax_flag:
+            variants = [replace(variant, shown_as="") for variant in variants]
         checked = check_prices(variants, self.shown, area)
         product = self._with_attributes(self._add_shown(checked, area))
-        return replace(product, is_as_marked_up=_are_marked_up(checked, variants, area))
+        is_as_marked_up = _are_marked_up(checked, variants, area)
+        return replace(product, is_as_marked_up=is_as_marked_up, ignores_tax_flag=ignores_tax_flag)
 
     def read_text(
         self, by_id: ShownPrice | None, *, other_products: list[str], shops: set[str], image_url: str

@@ -186,6 +186,7 @@ BY_POST = _any_of(_DELIVERY, r"online|en ligne")
 IN_STOCK = _any_of(
     r"in stock|auf lager|lieferbar|vorratig|en stock|disponibile|disponible|op voorraad|i lager|pa lager",
 )
+STOCK_LABEL = _any_of(r"availability|verfugbarkeit|disponibilit[ea]|disponibilidade?|beschikbaarheid")
 OTHER_PRODUCTS = _any_of(
     r"related|similar\w*|also (?:like|bought|viewed)|recommend\w*|recently viewed|more from",
     r"ahnliche\w*|empfehl\w+|kauften auch|gefallen|aimerez|similaires",

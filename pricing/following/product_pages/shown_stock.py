@@ -20,6 +20,10 @@ from pricing.text import fold
 MAX_NOTICE_WORDS = 8
 MAX_NOTICE_LENGTH = 200  # of a sentence that may say so too
 _END_OF_CLAUSE = re.compile(r"[.,;!|·•(]|\s[-–—]\s")
+_SOLD_OUT_STATUS = re.compile(
+    rf"{shop_words.STOCK_LABEL.pattern}\W+(?:en )?{shop_words.SOLD_OUT.pattern}(?: de stock)?\W*"
+)
+_ZERO_COUNT = re.compile(r"^0 |: ?0$")  # “0 Units in Stock”, “In stock: 0”
 _MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
 
 
@@ -42,9 +46,12 @@ def check_stock(
 def says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
     """Returns whether the page shows a notice that the product is sold out.
 
-    Themes hide such a notice by style sheets that we do not read, so a button that works outweighs it.
+    Themes hide such a notice by style sheets that we do not read, so a button that works outweighs it. A labelled
+    status outweighs the button, which some shops never remove.
     """
     lines = [line for line in area.lines.values() if not line.looks(Looks.CHOICE | Looks.LINK | Looks.TITLE)]
+    if _has_sold_out_status(lines) and not _says_in_stock(area):
+        return True
     notices = [line for line in lines if _is_notice(line)]
     if not notices or any(map(_can_buy, lines)):
         return False
@@ -52,6 +59,13 @@ def says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
         return True
     own_lines = (line for line in shown.lines if not line.looks(Looks.OTHER_PRODUCTS | Looks.MARGIN))
     return not (_says_in_stock(area) or any(map(_can_buy, own_lines)))
+
+
+def _has_sold_out_status(lines: list[Line]) -> bool:
+    """Returns whether a line says just “Availability: Out of stock”, and no other with such a label differs."""
+    texts = [fold(line.text) for line in lines]
+    statuses = [text for text in texts if shop_words.STOCK_LABEL.match(text)]
+    return bool(statuses) and all(map(_SOLD_OUT_STATUS.fullmatch, statuses))
 
 
 def list_notices(shown: ShownPrices, area: ProductArea) -> tuple[str, ...]:
@@ -87,9 +101,8 @@ def _can_buy(line: Line) -> bool:
 
 
 def _says_in_stock(area: ProductArea) -> bool:
-    return any(
-        _says(line, shop_words.IN_STOCK) and not _says(line, shop_words.SOLD_OUT) for line in area.lines.values()
-    )
+    lines = (line for line in area.lines.values() if not _ZERO_COUNT.search(line.text))
+    return any(_says(line, shop_words.IN_STOCK) and not _says(line, shop_words.SOLD_OUT) for line in lines)
 
 
 def _says(line: Line, words: re.Pattern[str]) -> bool:

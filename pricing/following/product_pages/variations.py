@@ -14,6 +14,7 @@ from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 from selectolax.lexbor import LexborNode
 
+from pricing.following.product_pages.addresses import Parameters, split_address
 from pricing.following.product_pages.amounts import PLAIN, read_amounts
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.product_pages.document import absolute_url, attribute, clean_text
@@ -28,15 +29,20 @@ from pricing.following.product_pages.variant_names import name_variation
 from pricing.following.product_pages.variants import DAMAGED, MAX_VARIANTS
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 
-_FIELD = "attribute_"  # begins the name of an option's field, and of its parameter in a link
+OPTION_PREFIX = "attribute_"  # begins the name of an option's field, and of its parameter in a link
 _OF_PAGE = ("product", "post_type", "p", "lang", "currency")  # parameters that are part of a product's address
 _MINIMUM = re.compile("[0-9]{1,3}")
+
+
+def chosen_attributes(url: str) -> Parameters:
+    """Returns the options that an address chooses, such as `attribute_pa_size=magnum`."""
+    return {name: value for name, value in split_address(url)[1].items() if name.startswith(OPTION_PREFIX)}
 
 
 def is_variation(variant: Variant) -> bool:
     parameters = parse_qsl(urlsplit(variant.url).query)
     return ATTRIBUTES in variant.name and any(
-        name == "variation_id" or name.startswith(_FIELD) for name, _ in parameters
+        name == "variation_id" or name.startswith(OPTION_PREFIX) for name, _ in parameters
     )
 
 
@@ -111,7 +117,7 @@ class _OptionLists:
         labels = {attribute(each, "for"): clean_text(each.text()).rstrip(" :") for each in form.css("label[for]")}
         self._labels: dict[str, str] = {}
         self._texts: dict[str, dict[str, str]] = {}
-        for select in form.css(f'select[name^="{_FIELD}"]'):
+        for select in form.css(f'select[name^="{OPTION_PREFIX}"]'):
             name = attribute(select, "name")
             self._labels[name] = labels.get(attribute(select, "id"), "")
             options = ((clean_text(attribute(each, "value")), clean_text(each.text())) for each in select.css("option"))
@@ -124,7 +130,7 @@ class _OptionLists:
         return [Attribute(self._label(name), tuple(texts.values())) for name, texts in self._texts.items()]
 
     def _label(self, name: str) -> str:
-        return self._labels.get(name) or unquote(name).removeprefix(_FIELD).removeprefix("pa_").replace("-", " ")
+        return self._labels.get(name) or unquote(name).removeprefix(OPTION_PREFIX).removeprefix("pa_").replace("-", " ")
 
 
 def _read_price(variation: Node, page_area: ProductArea) -> tuple[Decimal | None, StatedTerms, str]:
