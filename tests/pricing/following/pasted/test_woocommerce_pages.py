@@ -1,4 +1,4 @@
-"""WooCommerce's sales, its flag for tax, and its variations at a shop that sends prices. The pages are model-written."""
+"""WooCommerce's sales, its flag for tax, and its variations at a shop that sends prices. Pages are model-written."""
 
 from unittest.mock import patch
 
