@@ -57,7 +57,8 @@ def _find_listings(address: str) -> list[Listing]:
         elif chosen_attributes(listing.url):
             is_named = _names_variation(address, listing.url)
         else:
-            is_named = variant in (listing.source_id.rpartition("/")[2], _split_address(listing.url)[2])
+            variant_id = (listing.system_id or listing.source_id).rpartition("/")[2]
+            is_named = variant in (variant_id, _split_address(listing.url)[2])
         return not is_named, listing.wine.size_ml != BOTTLE_ML
 
     return sorted(Listing.objects.filter(pk__in=same).select_related("wine").order_by("pk"), key=rank)
