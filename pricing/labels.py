@@ -19,7 +19,7 @@ ROW_COUNTS = {
     "held": "with an unusual price (held until an operator releases it)",
     "unmatched": "not matched to a wine yet (we check these)",
     "kept": "without a price, sold out, or not a wine that we list",
-    "rejected": "not readable",
+    "rejected": "not readable, or not accepted",
 }
 # The same counts in the description of the API.
 ROW_COUNT_DESCRIPTIONS = {
@@ -29,7 +29,7 @@ ROW_COUNT_DESCRIPTIONS = {
     "held": "Rows with an unusual price. We check these first.",
     "unmatched": "Rows that are not matched to a wine yet. We check these.",
     "kept": "Rows that have no price, are sold out, or are not a wine that we list.",
-    "rejected": "Rows that we could not read.",
+    "rejected": "Rows that we could not read, or whose price we could not accept.",
 }
 # By the keys of `import_catalogue --dry-run --json`.
 DRY_RUN_COUNTS = {

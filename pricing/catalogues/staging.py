@@ -144,7 +144,7 @@ def count_rows(table: str) -> int | None:
     return int(fetch_value(_sql("SELECT count(*) FROM {table} WHERE n > 0", table)))
 
 
-def add_absent(table: str, merchant_id: str, *, after: int, is_whole_shop: bool) -> int:
+def add_absent(table: str, merchant_id: str, *, after: int, is_whole_shop: bool = False) -> int:
     """Adds the listings of earlier files that this one does not have. Returns their number.
 
     `after` is how many were processed before: the new ones are numbered from there. If the file `is_whole_shop`, the
