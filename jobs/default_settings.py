@@ -136,7 +136,8 @@ SITE_CATCH_UP_TIME = timedelta(minutes=30)  # for this long afterwards, late mes
 INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a flapping condition is a single incident
 INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # for urgent incidents; repeats after 2, 4, 8 hours and so on
 # The URL of an external monitor such as healthchecks.io. Each job pings <url>/<job name>, with /start before a run and
-# /fail after a failure. The queue's own monitor pings <url>/watchman.
+# /fail after a failure. The queue's own monitor pings <url>/watchman. Create a check with the slug watchman, a period
+# of a minute and a grace time of five. Checks for jobs are optional.
 MONITOR_PING_URL = ""
 MONITOR_PING_INTERVAL = timedelta(minutes=1)  # how often the monitor pings that URL
 MONITOR_TIMEOUT = timedelta(seconds=5)  # for each ping, and for the webhook of alarms

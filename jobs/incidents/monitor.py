@@ -67,6 +67,7 @@ from jobs.scheduler.job import load_schedule
 
 log = Logger(__name__)
 NAME = "watchman"
+PING_PROBLEM = "ping_problem"  # in the facts of a monitor that has pinged; empty if its last ping was accepted
 
 
 class StaleCountError(Exception):
@@ -119,6 +120,7 @@ class Monitor:
     def __init__(self, *, owner: str) -> None:
         self._owner = owner
         self._next_ping_at = 0.0
+        self._facts: dict[str, str] = {}
         self._outage = DatabaseOutage()
         self._due_checks = DueChecks()
 
@@ -142,23 +144,24 @@ class Monitor:
         finishes_in_time("resume redrives", resume_abandoned, limit=settings.MONITORING_TIME_LIMIT)
         succeeded = evaluate(now, self._due_checks)
         notifications.send_pending(now)
-        self._ping(succeeded=succeeded)
+        if succeeded:
+            self._ping()
         return settings.MONITOR_INTERVAL.total_seconds()
 
     def _record_heartbeat(self) -> None:
         notice_downtime()  # from the last heartbeat
-        registry.record_heartbeat(NAME, self._owner)
+        registry.record_heartbeat(NAME, self._owner, self._facts)
 
-    def failed(self) -> None:
-        """Reports a step that raised to the outside monitor at once."""
-        self._next_ping_at = 0.0
-        self._ping(succeeded=False)
+    def _ping(self) -> None:
+        """Reports to the outside monitor that the site is alive.
 
-    def _ping(self, *, succeeded: bool) -> None:
-        if succeeded and time.monotonic() < self._next_ping_at:
+        A failed step only leaves the ping out. `/fail` would skip the grace time, and make an alarm of each restart of
+        the database.
+        """
+        if not settings.MONITOR_PING_URL or time.monotonic() < self._next_ping_at:
             return
         self._next_ping_at = time.monotonic() + settings.MONITOR_PING_INTERVAL.total_seconds()
-        healthchecks_ping.ping(NAME if succeeded else f"{NAME}/fail")
+        self._facts[PING_PROBLEM] = healthchecks_ping.ping(healthchecks_ping.MONITOR_SLUG)
 
     def close(self) -> None:
         registry.unregister_process(NAME, self._owner)

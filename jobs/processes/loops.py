@@ -46,13 +46,7 @@ class StopSignal:
         os.write(self._writer, b".")
 
 
-def run_loop(
-    step: Callable[[], float],
-    stop: StopSignal,
-    *,
-    on_error: Callable[[], None] = lambda: None,
-    heartbeat: Heartbeat | None = None,
-) -> None:
+def run_loop(step: Callable[[], float], stop: StopSignal, *, heartbeat: Heartbeat | None = None) -> None:
     """Calls `step` and waits the seconds that it returns, until the process is told to stop. Survives every error.
 
     SIGALRM ends the process if a step hangs for longer than settings.WORKER_WATCHDOG. The supervisor starts it again.
@@ -70,7 +64,6 @@ def run_loop(
         except Exception as error:
             signal.setitimer(signal.ITIMER_REAL, 0)
             wait = recovery.failed(error)
-            on_error()
         until = time.monotonic() + wait
         while True:
             if not heartbeat.beat() or stop.wait(min(until - time.monotonic(), BEAT_SECONDS)):

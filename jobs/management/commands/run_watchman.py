@@ -25,7 +25,7 @@ class Command(ProcessCommand):
         stop = loops.StopSignal()
         monitor = Monitor(owner=registry.process_name())
         log.info("monitor.started")
-        loops.run_loop(monitor.run_once, stop, on_error=monitor.failed, heartbeat=heartbeat)
+        loops.run_loop(monitor.run_once, stop, heartbeat=heartbeat)
         try:
             monitor.close()
         except Error as error:

@@ -235,20 +235,3 @@ def test_a_failing_health_check_hides_no_other_and_closes_no_incident(
     assert not monitor.evaluate(database.now()), "whoever asked is told"
     assert ("dead-letters-waiting", "mails", "open") in opened()
     assert ("slot-unnoticed", "queued", "open") in opened()
-
-
-@pytest.mark.slow
-def test_the_outside_monitor_is_pinged_each_minute_and_at_once_after_a_failure(
-    schedule: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    heard: list[str] = []
-    monkeypatch.setattr("jobs.lib.healthchecks_ping.ping", heard.append)
-    monitor = Monitor(owner="host:2")
-    for _ in range(3):
-        monitor.step(database.now())
-    assert heard == ["watchman"]
-    monitor.failed()
-    monitor.step(database.now())
-    assert heard == ["watchman", "watchman/fail"]
-    monitor.close()
-    assert not Process.objects.filter(kind="watchman").exists()

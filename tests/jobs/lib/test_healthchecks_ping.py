@@ -10,9 +10,14 @@ import pytest
 from django.db import transaction
 
 from jobs.lib import healthchecks_ping
+from tests.helpers.jobs.outside_monitor import outside_monitor
+
+__all__ = ["outside_monitor"]
 
 
 class Outside(BaseHTTPRequestHandler):
+    """Answers as a broken server or a proxy might."""
+
     heard: list[str]
     answer: str
     let_go: threading.Event
@@ -48,14 +53,36 @@ def outside(settings: Any) -> Iterator[type[Outside]]:
     server.server_close()
 
 
-def test_it_is_notified_of_start_success_and_failure_by_name(outside: type[Outside]) -> None:
-    healthchecks_ping.ping("nightly/start")
-    healthchecks_ping.ping("nightly")
-    healthchecks_ping.ping("nightly/fail")
-    assert outside.heard == ["/ping/key/nightly/start", "/ping/key/nightly", "/ping/key/nightly/fail"]
+def test_it_is_notified_of_start_success_and_failure_by_slug(outside_monitor, caplog) -> None:
+    check = outside_monitor.add_check(slug="nightly")
+    problems = [healthchecks_ping.ping(path) for path in ("nightly/start", "nightly", "nightly/fail")]
+    assert check.pings == ["start", "success", "fail"]
+    assert (problems, caplog.text) == (["", "", ""], "")
 
 
-@pytest.mark.parametrize("answer", ["404", "500", "redirect"])
+@pytest.mark.parametrize("path", ["nightly/start", "nightly", "nightly/fail", "watchman-report"])
+def test_a_job_without_a_check_logs_nothing(outside_monitor, caplog, path) -> None:
+    assert (healthchecks_ping.ping(path), caplog.text) == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("slugs", "key", "path", "reason"),
+    [
+        ([""], "", "watchman", "no check has the slug watchman"),
+        (["watchman"], "-mistyped", "watchman", "The ping key is wrong"),
+        (["nightly", "nightly"], "", "nightly/start", "Several checks have the slug nightly."),
+    ],
+)
+def test_a_refusal_is_logged_with_its_reason(outside_monitor, settings, caplog, slugs, key, path, reason) -> None:
+    for slug in slugs:
+        outside_monitor.add_check(name="watchman", slug=slug)
+    settings.MONITOR_PING_URL += key
+    assert reason in healthchecks_ping.ping(path)
+    assert "monitor.refused" in caplog.text
+    assert reason in caplog.text
+
+
+@pytest.mark.parametrize("answer", ["429", "500", "redirect"])
 def test_what_it_answers_harms_nobody_and_is_not_followed(
     outside: type[Outside], answer: str, caplog: pytest.LogCaptureFixture
 ) -> None:

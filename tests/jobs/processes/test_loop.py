@@ -30,7 +30,6 @@ def test_it_steps_until_told_to_stop_whatever_a_step_raises(
     for pause in ("SHORTEST", "LONGEST", "AFTER_BUG"):
         monkeypatch.setattr(Recovery, pause, 0.0)
     troubles = iter([OperationalError("away"), KeyError("a bug"), None])
-    recovered = []
 
     def step() -> float:
         trouble = next(troubles)
@@ -39,8 +38,7 @@ def test_it_steps_until_told_to_stop_whatever_a_step_raises(
         os.kill(os.getpid(), signal.SIGTERM)
         return 3_600.0  # which it does not wait
 
-    loops.run_loop(step, stop, on_error=lambda: recovered.append(1))
-    assert len(recovered) == 2
+    loops.run_loop(step, stop)
     assert next(troubles, "over") == "over"
 
 
