@@ -11,7 +11,7 @@ from jobs.conf import settings
 from jobs.lib.database import run
 
 # What keeps VACUUM from removing dead rows: a session with an old snapshot or an open write, a prepared transaction, or
-# a replication slot, whose age is known in transactions only.
+# a replication slot, whose age is known in transactions only. Other roles' sessions need pg_read_all_stats.
 HORIZON = """
 SELECT * FROM (
     SELECT 'session' AS kind, pid, coalesce(application_name, '') AS name, coalesce(state, '') AS state,
@@ -35,11 +35,15 @@ FROM pg_stat_user_tables WHERE pg_table_is_visible(relid) AND relname = ANY(%s::
 ORDER BY n_dead_tup DESC, relname
 """
 SERVER = """
-SELECT pg_notification_queue_usage(), (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'),
-       current_setting('max_connections')::int,
+SELECT pg_notification_queue_usage(), current_setting('max_connections')::int,
        (SELECT count(*) FROM pg_stat_activity
         WHERE starts_with(state, 'idle in transaction') AND datname = current_database()),
        pg_is_in_recovery()
+"""
+# Without pg_read_all_stats, the type of other roles' sessions is hidden. Postgres's own lack a database or a user.
+CONNECTIONS = """
+SELECT count(*) FROM pg_stat_activity
+WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL)
 """
 REPLICAS = """
 SELECT coalesce(nullif(application_name, ''), host(client_addr), pid::text),
@@ -97,10 +101,16 @@ def read_server() -> Server:
         [(kind, pid, name, state, held, xids, query)] = rows
         horizon = VacuumBlocker(kind, pid, name, state, held, xids or 0, mask_values(query or ""))
     tables = [TableStatistics(*row) for row in _fetch(TABLES, list(settings.HOT_TABLES))]
-    [(notify_queue, connections, max_connections, idle, is_standby)] = _fetch(SERVER)
+    [(notify_queue, max_connections, idle, is_standby)] = _fetch(SERVER)
     lags = [] if is_standby else _fetch(REPLICAS)
     replicas = [ReplicaLag(name, float(seconds), int(size)) for name, seconds, size in lags]
-    return Server(horizon, tables, float(notify_queue), connections, max_connections, idle, replicas)
+    return Server(horizon, tables, float(notify_queue), count_connections(), max_connections, idle, replicas)
+
+
+def count_connections() -> int:
+    """Counts the connections of all roles to all databases of the server."""
+    [(connections,)] = _fetch(CONNECTIONS)
+    return int(connections)
 
 
 def _fetch(sql: str, *params: object) -> list[tuple[Any, ...]]:

@@ -31,7 +31,7 @@ def applied_messages(consumer: str, keys: Sequence[str] | None) -> Iterator[int]
     """Makes a temporary table `applied (id, event_id, key, body)` of what this consumer has applied until now.
 
     Use it on this connection to rebuild a projection while the system runs. Leave rows of later messages alone. Yields
-    the number of messages.
+    the number of messages. The table outlasts transactions, so check first that no pooler `shares_sessions`.
     """
     execute(DROP_APPLIED)
     with joining_whole_tables():

@@ -1,14 +1,19 @@
 """The price history is rebuilt from the message log."""
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from datetime import timedelta
 from decimal import Decimal
 from io import StringIO
 from itertools import islice, product
+from pathlib import Path
+from unittest.mock import patch
+from urllib.parse import urlsplit
 
 import pytest
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
+from psycopg.conninfo import conninfo_to_dict
 
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -18,9 +23,10 @@ from pricing.models import Availability, PriceHistory, Wine
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
-from tests.helpers import rows_read
+from tests.helpers import databases, rows_read
 from tests.helpers.cast import NOW, merchant, price, wine
 from tests.helpers.pricing.observed import seen
+from tests.helpers.processes.pgbouncer import PGBOUNCER, run_pgbouncer
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -59,6 +65,34 @@ def test_missing_wrong_and_duplicate_rows_are_corrected() -> None:
     assert "Missing in the history: 1. Wrong: 1. Extra: 1." in run("--dry-run")
     assert history() != before
     assert "rebuilt" in run()
+    assert history() == before
+
+
+@contextmanager
+def behind_pgbouncer(mode: str, folder: Path) -> Iterator[None]:
+    direct = conninfo_to_dict(databases.url(connection.settings_dict["NAME"]))
+    server = " ".join(f"{key}={value}" for key, value in direct.items())
+    with run_pgbouncer(folder, server, f"pool_mode = {mode}") as url:
+        connection.close()
+        with patch.dict(connection.settings_dict, HOST="127.0.0.1", PORT=urlsplit(url).port, NAME="sandbox"):
+            try:
+                yield
+            finally:
+                connection.close()
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(PGBOUNCER is None, reason="pgbouncer is not installed")
+def test_a_pooler_in_transaction_mode_is_refused_and_one_in_session_mode_works(tmp_path: Path) -> None:
+    before = three_prices()
+    PriceHistory.objects.all().delete()
+    with behind_pgbouncer("transaction", tmp_path):
+        for arguments in ([], ["--dry-run"]):
+            with pytest.raises(CommandError, match="DATABASE_URL of the database server itself"):
+                run(*arguments)
+    assert history() == []
+    with behind_pgbouncer("session", tmp_path):
+        assert "rebuilt" in run()
     assert history() == before
 
 

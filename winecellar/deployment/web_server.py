@@ -14,6 +14,7 @@ from gunicorn.app.base import BaseApplication  # type: ignore[import-untyped]
 from gunicorn.arbiter import Arbiter  # type: ignore[import-untyped]
 from gunicorn.sock import create_sockets  # type: ignore[import-untyped]
 
+from jobs.lib.database.pooler import shares_sessions
 from jobs.processes.start_method import system_can_fork
 from jobs.processes.supervisor import Heartbeat
 from winecellar import gunicorn_conf
@@ -23,7 +24,6 @@ from winecellar.deployment.connection_budget import (
     fit_web_server,
     read_limits,
 )
-from winecellar.deployment.pooler import shares_sessions
 from winecellar.operators.greeting import greet
 
 log = structlog.get_logger(__name__)

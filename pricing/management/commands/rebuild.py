@@ -3,6 +3,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
+from jobs.lib.database.pooler import shares_sessions
 from jobs.lib.plurals import count_of
 from pricing.history import daily_store, rebuilding
 from pricing.search import index as search_index
@@ -31,6 +32,11 @@ class Command(BaseCommand):
         self.stdout.write(self.style.SUCCESS(f"Rebuilt {count_of(rows, 'row')}."))
 
     def _history(self, wine: list[str] | None, *, dry_run: bool) -> None:
+        if shares_sessions():
+            raise CommandError(
+                "The price history cannot be rebuilt through a pooler in transaction mode, which would lose its"
+                " temporary table. Run this with a DATABASE_URL of the database server itself. Nothing was changed."
+            )
         with rebuilding.compare_with_log(wines=wine) as found:
             self.stdout.write(
                 f"Prices in the message log: {found.derived:,}. Missing in the history: {found.missing:,}. "

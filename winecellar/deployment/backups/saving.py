@@ -21,6 +21,7 @@ from django.db import Error, connection
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from jobs.lib.database import describe_error
+from jobs.lib.database.pooler import shares_sessions
 from jobs.lib.database.schemas import SCHEMA
 from winecellar import embedded_postgres
 from winecellar.deployment.backups import folder
@@ -28,7 +29,6 @@ from winecellar.deployment.backups.programs import BackupError, environment_for,
 from winecellar.deployment.database_setup import find_overlooked_site
 from winecellar.deployment.disk.space import format_bytes, measure_folder
 from winecellar.deployment.inventory import take_inventory
-from winecellar.deployment.pooler import shares_sessions
 
 # Called a few times a second with the bytes so far. It may raise to stop the work.
 OnProgress = Callable[[int], None]

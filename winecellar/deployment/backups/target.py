@@ -16,13 +16,13 @@ from django.db.backends.signals import connection_created
 from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.lib.database.pooler import shares_sessions
 from jobs.lib.database.schemas import find_schema
 from jobs.queue import SERVER
 from winecellar.deployment import database_setup
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.saving import refuse_pooler
 from winecellar.deployment.disk.space import format_bytes, measure_database_disk
-from winecellar.deployment.pooler import shares_sessions
 
 CLOSING_SECONDS = 3
 POOLED_IDLE_SECONDS = 3  # workers behind a pooler poll every second

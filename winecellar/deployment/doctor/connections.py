@@ -10,21 +10,21 @@ from django.db import Error, connection
 from psycopg.pq import ExecStatus
 
 from jobs.lib import database
+from jobs.lib.database.pooler import shares_sessions
+from jobs.metrics.postgres import count_connections
 from jobs.models import Process
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.saving import connect_for_backup, refuse_pooler
 from winecellar.deployment.connection_budget import count_needs, read_limits
 from winecellar.deployment.doctor.database import get_setting
 from winecellar.deployment.doctor.finding import Finding, note, ok, warn
-from winecellar.deployment.pooler import shares_sessions
 
 CONNECTIONS_WARN = 0.8  # of max_connections in use, after which a deployment may find none
 
 
 def check_connections() -> Iterator[Finding]:
     limit = int(get_setting("max_connections"))
-    # Every role may read these numbers, but not what others' sessions do.
-    taken = database.fetch_value("SELECT sum(numbackends)::int FROM pg_stat_database")
+    taken = count_connections()
     if taken >= CONNECTIONS_WARN * limit:
         message = f"{taken} of {limit} connections are in use. Pages and workers fail when none are left."
         yield warn(
