@@ -217,6 +217,7 @@ def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(ma
     assert machine.ask("SELECT price_usd FROM pricing_offer") == ["154.00"]
     assert machine.ask("SELECT DISTINCT outcome FROM jobs_run WHERE job = 'backup'") == ["ran"]
     wait_until(lambda: not problems(machine), what=f"the doctor is content: {problems(machine)}")
+    assert re.search(r"ok +statistics", machine.run("winecellar manage doctor"))
 
 
 @pytest.mark.own_django

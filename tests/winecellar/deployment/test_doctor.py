@@ -4,7 +4,7 @@ import json
 import re
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from datetime import timedelta
 from io import StringIO
 from pathlib import Path
@@ -13,10 +13,11 @@ from unittest.mock import Mock
 
 import pytest
 from django.core.management import call_command
-from django.db import connection, connections
+from django.db import OperationalError, connection, connections
 from django.utils import timezone
 
 from jobs.apps import sync_after_migrate
+from jobs.lib.database import fetch_tuples
 from jobs.models import Delivery, Incident, Process, Subscription
 from tests.helpers.deployment.doctor import Check, assert_names, broken, read_only, sql, worst
 from tests.helpers.deployment.roles import PREFIX, As
@@ -166,6 +167,33 @@ def test_database_problems_are_reported(
         assert_names(check, level, *words)
 
 
+@COMMITS
+@pytest.mark.slow
+def test_the_advice_for_interrupted_reindexing_leaves_the_index_once() -> None:
+    def list_indexes() -> list[tuple[str]]:
+        return fetch_tuples("SELECT relname FROM pg_class WHERE relname ^@ 'jobs_delivery_timed' ORDER BY 1")
+
+    with closing(connection.copy()) as writer, writer.cursor() as cursor:
+        cursor.execute("BEGIN; LOCK jobs_delivery IN ROW EXCLUSIVE MODE")
+        for _ in range(2):
+            with broken("SET lock_timeout = 20", "RESET lock_timeout"), pytest.raises(OperationalError):
+                sql("REINDEX INDEX CONCURRENTLY jobs_delivery_timed")
+    assert len(list_indexes()) == 3
+    for finding in list(schema.check_indexes_and_constraints()):
+        sql(*re.findall(r"\w+ INDEX CONCURRENTLY \w+", finding.remedy))
+    assert list_indexes() == [("jobs_delivery_timed",)]
+    assert worst(schema.check_indexes_and_constraints).level == FindingLevel.OK
+
+
+@pytest.mark.parametrize(
+    ("name", "advice"), [("wines_ccold", "DROP"), ("wines_ccold2", "DROP"), ("wines_ccnewest", "REINDEX")]
+)
+def test_only_a_copy_that_reindex_has_left_is_dropped(name: str, advice: str) -> None:
+    sql(f"CREATE INDEX {name} ON pricing_wine (name)")
+    sql(f"UPDATE pg_index SET indisvalid = false WHERE indexrelid = '{name}'::regclass")
+    assert f"{advice} INDEX CONCURRENTLY {name};" in worst(schema.check_indexes_and_constraints).remedy
+
+
 def test_a_clock_that_is_off_is_named(well: None, settings: Any) -> None:
     assert worst(database.check_clock).level == FindingLevel.OK
     settings.DOCTOR_CLOCK_DIFFERENCE = timedelta(seconds=-1)  # as if a second less than none were allowed
@@ -214,6 +242,14 @@ def acting_as(user: str) -> Iterator[None]:
     finally:
         with connection.cursor() as cursor:
             cursor.execute("RESET ROLE")
+
+
+def test_a_role_that_cannot_see_other_sessions_is_shown_the_grant_that_helps() -> None:
+    with acting_as("plain"):
+        finding = worst(database.check_statistics)
+    assert finding.level == FindingLevel.NOTE
+    sql(finding.remedy.partition(" run ")[2], f"SET LOCAL ROLE {PREFIX}_plain")
+    assert worst(database.check_statistics).level == FindingLevel.OK
 
 
 @pytest.mark.slow

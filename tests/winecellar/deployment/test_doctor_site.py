@@ -13,7 +13,8 @@ from django.test import Client
 
 from tests.helpers.certificates import issue
 from tests.helpers.deployment.doctor import assert_names, worst
-from winecellar.deployment.doctor import services, site, static_files
+from tests.helpers.mailers import use_email_url
+from winecellar.deployment.doctor import alarms, services, site, static_files
 from winecellar.deployment.doctor.finding import FindingLevel
 from winecellar.deployment.doctor.proxy import check_proxy
 from winecellar.web import health
@@ -172,14 +173,30 @@ def test_a_wrong_site_url_is_reported(settings: Any, name: str, value: object, l
 
 
 def test_missing_incident_recipients_are_reported(settings: Any) -> None:
-    assert worst(services.check_alarm_receivers).level == FindingLevel.OK
+    use_email_url(settings, settings.EMAIL_URL)
+    settings.MONITOR_PING_URL = "https://ping.example/key"  # learns nothing of incidents
+    assert worst(alarms.check_alarm_receivers).level == FindingLevel.OK
     settings.EMAIL_URL = ""
-    assert_names(services.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")
+    assert_names(alarms.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")
     settings.ALARM_MAIL_TO = []
-    assert_names(services.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
+    assert_names(alarms.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
     settings.ALARM_WEBHOOK_URL = "https://hooks.cellar.example/secret"
-    assert worst(services.check_alarm_receivers).message == "addressed to ALARM_WEBHOOK_URL. No URL was called"
-    assert worst(services.check_alarm_receivers).level == FindingLevel.OK
+    assert worst(alarms.check_alarm_receivers).message == "addressed to ALARM_WEBHOOK_URL. No URL was called"
+    assert worst(alarms.check_alarm_receivers).level == FindingLevel.OK
+
+
+@pytest.mark.parametrize(
+    ("url", "level"),
+    [
+        ("resend://key@", FindingLevel.OK),
+        ("consolemail://", FindingLevel.WARN),
+        ("dummymail://", FindingLevel.WARN),
+    ],
+)
+def test_alarms_reach_their_recipient_only_if_emails_are_sent(settings: Any, url: str, level: FindingLevel) -> None:
+    settings.EMAIL_URL = url
+    use_email_url(settings, url)
+    assert worst(alarms.check_alarm_receivers).level == level
 
 
 @pytest.mark.parametrize("sender", ["", "Winecellar <alerts@winecellar.example>", "alerts"])

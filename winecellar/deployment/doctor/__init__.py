@@ -13,6 +13,7 @@ from django.db import Error, connection
 from jobs.lib.database import describe_error, sqlstate
 from winecellar.deployment.doctor import (
     accounts,
+    alarms,
     connections,
     database,
     environment,
@@ -38,7 +39,7 @@ WITHOUT_DATABASE: tuple[Check, ...] = (
     proxy.check_proxy,
     static_files.check_static_files,
     storage.check_backup_folder,
-    services.check_alarm_receivers,
+    alarms.check_alarm_receivers,
     services.check_email,
 )
 BEFORE_MIGRATE: tuple[Check, ...] = (
@@ -48,6 +49,7 @@ BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_standby,
     database.check_clock,
     database.check_durability,
+    database.check_statistics,
     connections.check_connections,
     connections.check_pooler,
     connections.check_backup_connection,
@@ -70,6 +72,7 @@ AFTER_MIGRATE: tuple[Check, ...] = (
     queue.check_message_partitions,
     queue.check_subscriptions,
     queue.check_processes,
+    alarms.check_outside_monitor,
     queue.check_oldest_delivery,
     queue.check_incidents,
 )

@@ -93,7 +93,7 @@ def check_durability() -> Iterator[Finding]:
         yield fail("durability", f"{message} Check the settings of the role and the database too.", remedy)
     elif not get_setting("synchronous_standby_names") or get_setting("synchronous_commit") == "local":
         yield ok("durability", "commits wait for the disk")
-    elif not fetch_value("SELECT pg_has_role('pg_read_all_stats', 'USAGE')"):
+    elif not _sees_other_sessions():
         remedy = "To allow it, run GRANT pg_read_all_stats to this role, or run this as a superuser."
         yield note("durability", "Not checked: this database role cannot see whether the standby is connected.", remedy)
     elif not fetch_tuples("SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"):
@@ -105,6 +105,22 @@ def check_durability() -> Iterator[Finding]:
         )
     else:
         yield ok("durability", "commits wait for the disk and for a standby")
+
+
+def check_statistics() -> Iterator[Finding]:
+    if _sees_other_sessions():
+        yield ok("statistics", "this database role sees the sessions of other roles")
+        return
+    role = fetch_value("SELECT quote_ident(current_user)")
+    message = (
+        f"The database role {role} cannot see what other roles do. With it, `status` and the alarm horizon-held miss"
+        " their long transactions, such as a forgotten console that blocks the queue."
+    )
+    yield note("statistics", message, f"As a superuser, run GRANT pg_read_all_stats TO {role};")
+
+
+def _sees_other_sessions() -> bool:
+    return bool(fetch_value("SELECT pg_has_role('pg_read_all_stats', 'USAGE')"))
 
 
 AUTOVACUUM_ON = "Run ALTER SYSTEM SET autovacuum = on; ALTER SYSTEM SET track_counts = on; SELECT pg_reload_conf();"

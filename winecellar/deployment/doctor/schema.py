@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from django.apps import apps
@@ -26,6 +27,8 @@ KEPT_COLUMNS = {
     # The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
     "pricing_wine": {"names", "words"},
 }
+# What REINDEX CONCURRENTLY appends to the new index, and later to the old one. It adds a number if the name is taken.
+REINDEX_COPY = re.compile(r"_cc(new|old)\d*$")
 
 # information_schema.columns has only the columns that the role may use.
 COLUMNS = """
@@ -109,17 +112,21 @@ def check_indexes_and_constraints() -> Iterator[Finding]:
         yield fail("indexes", f"Missing: {name}. Queries become slow, or wrong data is accepted.", remedy)
     invalid = [name for name, is_valid in indexes if not is_valid]
     for name in invalid:
-        yield fail(
-            "indexes",
-            f"The index {name} is invalid, because its creation was interrupted. Queries do not use it.",
-            f"Run REINDEX INDEX CONCURRENTLY {name};",
-        )
+        yield _explain_invalid_index(name)
     unchecked = [(table, name) for table, name, is_checked in constraints if not is_checked]
     for table, name in unchecked:
         remedy = f"Run ALTER TABLE {table} VALIDATE CONSTRAINT {name};"
         yield warn("indexes", f"The constraint {name} on {table} has not been checked for existing rows.", remedy)
     if not missing and not invalid and not unchecked:
         yield ok("indexes", "all are valid, and those that the models name exist")
+
+
+def _explain_invalid_index(name: str) -> Finding:
+    if REINDEX_COPY.search(name):
+        message = f"The index {name} is an invalid copy of another, left by a REINDEX that was interrupted."
+        return fail("indexes", message, f"Unless that REINDEX is still running, run DROP INDEX CONCURRENTLY {name};")
+    message = f"The index {name} is invalid, because its creation was interrupted. Queries do not use it."
+    return fail("indexes", message, f"Run REINDEX INDEX CONCURRENTLY {name};")
 
 
 def check_triggers() -> Iterator[Finding]:

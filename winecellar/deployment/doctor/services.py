@@ -1,4 +1,4 @@
-"""Checks the services beside the site: the email provider, the receivers of alarms and replicas."""
+"""Checks the services beside the site: the email provider and replicas."""
 
 from __future__ import annotations
 
@@ -33,14 +33,13 @@ CHECK_SETTINGS = "Check MAIL_FROM, and that EMAIL_URL has the user name and pass
 
 def check_email() -> Iterator[Finding]:
     """Takes an email as far as its recipient at a mail server, or connects to a provider's API. Sends nothing."""
-    api = next((url for name, url in settings.ANYMAIL.items() if name.endswith("_API_URL")), None)
     if settings.PRODUCTION and not settings.EMAIL_URL and is_private(host_of(settings.SITE_URL)):
         message = "EMAIL_URL is not set, so no emails are sent. Operators read them on the Mailbox page."
         yield note("mail", message, f"To send them, set EMAIL_URL={email_url.EXAMPLE} (docs/hosting/mail.md).")
         return
     if settings.PRODUCTION:
         yield from _check_sender()
-    if not settings.EMAIL_URL or (backend_path() != SMTP_BACKEND and not api):
+    if not sends_emails():
         if settings.PRODUCTION:
             remedy = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/hosting/mail.md)."
             yield fail("mail", "EMAIL_URL names no mail server or provider, so no alert emails are sent.", remedy)
@@ -51,6 +50,7 @@ def check_email() -> Iterator[Finding]:
         problem, remedy = wrong_tls
         yield fail("mail", f"{problem} Emails stay queued.", remedy)
         return
+    api = _find_api_url()
     host = urlsplit(api).hostname if api else _mail_server().host
     try:
         yield from _check_api(api) if api else _check_recipients()
@@ -70,6 +70,15 @@ def check_email() -> Iterator[Finding]:
     except OSError as error:
         message = f"{host} cannot be reached: {type(error).__name__}. Alert emails stay queued for up to a day."
         yield fail("mail", message, "Check EMAIL_URL and the firewall (docs/hosting/mail.md).")
+
+
+def sends_emails() -> bool:
+    """Returns whether EMAIL_URL names a mail server or a provider, unlike `consolemail://`, for example."""
+    return bool(settings.EMAIL_URL) and (backend_path() == SMTP_BACKEND or bool(_find_api_url()))
+
+
+def _find_api_url() -> str | None:
+    return next((url for name, url in settings.ANYMAIL.items() if name.endswith("_API_URL")), None)
 
 
 def _check_sender() -> Iterator[Finding]:
@@ -175,26 +184,3 @@ def check_replicas() -> Iterator[Finding]:
             yield ok("replicas", f"{alias} is connected to its primary, and keeps up with what it receives")
     if not settings.REPLICAS:
         yield ok("replicas", "none configured")
-
-
-def check_alarm_receivers() -> Iterator[Finding]:
-    if not settings.PRODUCTION:
-        yield ok("alarms", "no recipient needed in development")
-        return
-    # URLs are named by their setting, since they contain secrets.
-    urls = [name for name in ("ALARM_WEBHOOK_URL", "MONITOR_PING_URL") if getattr(settings, name)]
-    receivers = [*settings.ALARM_MAIL_TO, *urls]
-    if not receivers:
-        message = "ALARM_MAIL_TO is not set, so nobody is notified of incidents, such as emails that are late."
-        yield warn("alarms", message, "Set it, for example ALARM_MAIL_TO=ops@cellar.example")
-        return
-    if settings.ALARM_MAIL_TO and not settings.EMAIL_URL:
-        yield warn("alarms", "ALARM_MAIL_TO is set, but no emails can be sent without EMAIL_URL.", "Set EMAIL_URL.")
-        return
-    without_domain = [each for each in settings.ALARM_MAIL_TO if "@" not in parseaddr(each)[1]]
-    if without_domain:
-        message = f"ALARM_MAIL_TO has addresses without a domain, which most mail servers refuse: {without_domain[0]}."
-        yield note("alarms", message, "Use full addresses, for example ALARM_MAIL_TO=ops@cellar.example")
-        return
-    untried = ". No URL was called" if urls else ""  # a request would be an alarm, or a false sign of life
-    yield ok("alarms", f"addressed to {', '.join(receivers)}{untried}")
