@@ -30,9 +30,9 @@ MANUAL = ROOT / "docs/hosting/monitoring.md"
 @pytest.fixture
 def checks(outside_monitor):
     """Adds the checks of the manual's table, and returns them by slug."""
-    table = MANUAL.read_text().partition("| slug | period | grace time |")[2]
+    table = MANUAL.read_text().partition("| name and slug | period | grace time |")[2]
     slugs = re.findall(r"^ *\| `([^`]+)` \|", table, re.MULTILINE)
-    return {slug: outside_monitor.add_check(slug=slug) for slug in slugs}
+    return {slug: outside_monitor.add_check(name=slug, slug=slug) for slug in slugs}
 
 
 def run_two_steps():
