@@ -29,6 +29,7 @@ from tests.helpers.pricing.observed import seen
 from tests.helpers.processes.pgbouncer import PGBOUNCER, run_pgbouncer
 
 pytestmark = pytest.mark.django_db(transaction=True)
+needs_pgbouncer = pytest.mark.skipif(PGBOUNCER is None, reason="pgbouncer is not installed")
 
 
 def run(*arguments: str) -> str:
@@ -69,10 +70,10 @@ def test_missing_wrong_and_duplicate_rows_are_corrected() -> None:
 
 
 @contextmanager
-def behind_pgbouncer(mode: str, folder: Path) -> Iterator[None]:
+def behind_pgbouncer(options: str, folder: Path) -> Iterator[None]:
     direct = conninfo_to_dict(databases.url(connection.settings_dict["NAME"]))
     server = " ".join(f"{key}={value}" for key, value in direct.items())
-    with run_pgbouncer(folder, server, f"pool_mode = {mode}") as url:
+    with run_pgbouncer(folder, server, options) as url:
         connection.close()
         with patch.dict(connection.settings_dict, HOST="127.0.0.1", PORT=urlsplit(url).port, NAME="sandbox"):
             try:
@@ -82,18 +83,26 @@ def behind_pgbouncer(mode: str, folder: Path) -> Iterator[None]:
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(PGBOUNCER is None, reason="pgbouncer is not installed")
+@needs_pgbouncer
 def test_a_pooler_in_transaction_mode_is_refused_and_one_in_session_mode_works(tmp_path: Path) -> None:
     before = three_prices()
     PriceHistory.objects.all().delete()
-    with behind_pgbouncer("transaction", tmp_path):
+    with behind_pgbouncer("pool_mode = transaction", tmp_path):
         for arguments in ([], ["--dry-run"]):
             with pytest.raises(CommandError, match="DATABASE_URL of the database server itself"):
                 run(*arguments)
     assert history() == []
-    with behind_pgbouncer("session", tmp_path):
+    with behind_pgbouncer("pool_mode = session", tmp_path):
         assert "rebuilt" in run()
     assert history() == before
+
+
+@pytest.mark.expensive
+@needs_pgbouncer
+def test_a_pooler_that_is_too_full_to_show_its_mode_is_refused(tmp_path: Path) -> None:
+    options = "pool_mode = session\ndefault_pool_size = 1\nquery_wait_timeout = 1"
+    with behind_pgbouncer(options, tmp_path), pytest.raises(CommandError, match=r"two free connections.* itself"):
+        run()
 
 
 def test_only_the_selected_wines_are_rebuilt(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,7 +2,9 @@ from argparse import ArgumentParser
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
+from django.db import OperationalError, connection
 
+from jobs.lib.database import describe_error
 from jobs.lib.database.pooler import shares_sessions
 from jobs.lib.plurals import count_of
 from pricing.history import daily_store, rebuilding
@@ -32,11 +34,7 @@ class Command(BaseCommand):
         self.stdout.write(self.style.SUCCESS(f"Rebuilt {count_of(rows, 'row')}."))
 
     def _history(self, wine: list[str] | None, *, dry_run: bool) -> None:
-        if shares_sessions():
-            raise CommandError(
-                "The price history cannot be rebuilt through a pooler in transaction mode, which would lose its"
-                " temporary table. Run this with a DATABASE_URL of the database server itself. Nothing was changed."
-            )
+        _refuse_pooler()
         with rebuilding.compare_with_log(wines=wine) as found:
             self.stdout.write(
                 f"Prices in the message log: {found.derived:,}. Missing in the history: {found.missing:,}. "
@@ -52,3 +50,16 @@ class Command(BaseCommand):
 
     def _progress(self, done: int, wines: int) -> None:
         self.stderr.write(f"{done:,} of {count_of(wines, 'wine')}")
+
+
+def _refuse_pooler() -> None:
+    """Raises CommandError if a pooler may give us another session, which lacks the rebuild's temporary table."""
+    remedy = "Run this with a DATABASE_URL of the database server itself. Nothing was changed."
+    connection.ensure_connection()
+    try:
+        is_shared = shares_sessions()
+    except OperationalError as error:
+        problem = f"Checking the pooler's mode needs two free connections, and failed: {describe_error(error)}."
+        raise CommandError(f"{problem} {remedy}") from error
+    if is_shared:
+        raise CommandError(f"The price history cannot be rebuilt through a pooler in transaction mode. {remedy}")
