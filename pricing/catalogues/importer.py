@@ -186,7 +186,7 @@ def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> No
     if file.is_sent and file.has_format(Format.WOOCOMMERCE_TEXT):
         shop = shown_prices.load_evidence(file.merchant)
         file.settings["partial"] = shop.has_list
-        file.settings["lacks_tax"] = shop.shows_other_prices
+        file.settings["lacks_tax"] = shop.adds_tax
 
 
 def _was_unfinished_first_import(last: CatalogueFile | None) -> bool:
@@ -341,7 +341,9 @@ def _record(
             prices.append(listed)
             digests[raw.source_id] = row.digests
     raws = {raw.source_id: raw for raw in rows.values()}
-    prices, doubted = _settle_shop_products(file, prices, raws, now)
+    listings = shop_products.find_for_file(file.merchant, prices, now=now)
+    settled = shown_prices.settle(file.merchant, prices, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
+    prices, doubted = settled.prices, _reject_doubted(settled, raws)
     rejected += doubted
     problems.add("taken", [rejection_problem(row, raws[row.source_id]) for row in doubted])
     results = listings_services.record_prices(
@@ -359,6 +361,7 @@ def _record(
         no_arrivals=file.first_readable,
         now=now,
     )
+    shown_prices.ask_list(file.merchant, settled, listings, now=now)
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)
     details = {price.source_id: price.listed for price in prices}
     unmatched = [result.source_id for result in results if result.kept is KeptReason.UNMATCHED]
@@ -372,16 +375,9 @@ def _read_row_name(raw: RawRow) -> RowName:
     return RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
 
 
-def _settle_shop_products(
-    file: CatalogueFile, prices: Sequence[ListedPrice], raws: Mapping[str, RawRow], now: datetime
-) -> tuple[list[ListedPrice], list[RejectedRow]]:
-    """Finds the listings of a shop system's rows. Returns the prices that visitors see, and the rows in doubt."""
-    listings = shop_products.find_for_file(file.merchant, prices, partial(staging.find_listed, file.stage), now=now)
-    settled = shown_prices.settle(file.merchant, prices, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
-    shown_prices.ask_list(file.merchant, settled, listings, now=now)
+def _reject_doubted(settled: shown_prices.SettledPrices, raws: Mapping[str, RawRow]) -> list[RejectedRow]:
     reason = labels.PRICE_READ_FROM_SHOP if settled.has_list else labels.PRICE_MAY_LACK_TAX
-    doubted = [RejectedRow(raws[each.source_id].line, "price", reason, each.source_id) for each in settled.doubted]
-    return settled.prices, doubted
+    return [RejectedRow(raws[each.source_id].line, "price", reason, each.source_id) for each in settled.doubted]
 
 
 def _find_matched_before(file: CatalogueFile, unmatched: Sequence[str]) -> list[str]:

@@ -9,7 +9,9 @@ from pricing.listings import state, wine_offers
 from pricing.listings.wine_offers import EndedListing
 from pricing.models import AnyOffer, Listing, Merchant, WineAlias
 from pricing.names import matching
-from pricing.names.listed import MatchedBy
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing
+from pricing.names.listed import ListingDetails, MatchedBy
+from pricing.offers.services import INSTANT
 from pricing.times import ALWAYS
 
 REASON = "listed twice"
@@ -27,7 +29,7 @@ def join(merchant: Merchant, copies: Sequence[Listing], *, now: datetime) -> Lis
     newest_first = sorted(copies, key=lambda listing: state.last_update(listing) or ALWAYS, reverse=True)
     newest = newest_first[0]
     keeper = next((listing for listing in newest_first if _is_decided_for(listing, newest)), newest)
-    left = _find_offers_left(copies, newest, now)
+    offers = sorted({(listing.wine_id, listing.terms) for listing in copies if listing.wine_id})
     source_id = _choose_source_id(newest_first)
     old_ids = [listing.source_id for listing in copies]
     wine_ids = {listing.wine_id for listing in copies if listing.wine_id}
@@ -47,7 +49,11 @@ def join(merchant: Merchant, copies: Sequence[Listing], *, now: datetime) -> Lis
     aliases.update(source_id=source_id)
 
     wines = wine_offers.lock_wines(wine_ids)
-    ended = [each for each in left if _is_too_cheap(merchant, each)]
+    ended = []
+    for wine_id, terms in offers:
+        if offer := _find_too_cheap(merchant, wine_id, terms):
+            has_sold_out = newest.price is None
+            ended.append(EndedListing(wine_id, terms, offer.seen_at + INSTANT, REASON, is_lapse=not has_sold_out))
     wine_offers.end_offers(merchant, ended, wines, {}, now)
     return keeper
 
@@ -62,27 +68,30 @@ def _is_decided_for(listing: Listing, newest: Listing) -> bool:
 
 
 def _choose_source_id(newest_first: Sequence[Listing]) -> str:
-    exported = [listing for listing in newest_first if listing.source_id != listing.system_id]
-    return (exported or newest_first)[0].source_id
+    for listing in newest_first:
+        if listing.source_id != listing.system_id:  # it is an export's
+            return listing.source_id
+    return newest_first[0].source_id
 
 
 def _choose_system_id(newest_first: Sequence[Listing]) -> str:
-    """Prefers the ID under which a copy has come, since the export's ID may have been that of a deleted product."""
-    own_ids = [listing.system_id for listing in newest_first if listing.system_id == listing.source_id]
-    other_ids = [listing.system_id for listing in newest_first if listing.system_id]
-    return [*own_ids, *other_ids, ""][0]
+    for listing in newest_first:
+        if listing.system_id:
+            return listing.system_id
+    return ""
 
 
-def _find_offers_left(copies: Sequence[Listing], newest: Listing, now: datetime) -> list[EndedListing]:
-    offers = sorted({(listing.wine_id, listing.terms) for listing in copies if listing.wine_id})
-    has_sold_out = newest.price is None
-    return [EndedListing(wine_id, terms, now, REASON, is_lapse=not has_sold_out) for wine_id, terms in offers]
-
-
-def _is_too_cheap(merchant: Merchant, left: EndedListing) -> bool:
-    """Returns whether an offer is lower than all listings that remain. One that is too dear waits for the next data."""
-    offer = AnyOffer.objects.filter(merchant=merchant, wine=left.wine_id, terms=left.terms, withdrawn_at=None).first()
+def _find_too_cheap(merchant: Merchant, wine_id: str, terms: str) -> AnyOffer | None:
+    """Returns the offer if it is lower than all listings that remain. One that is too dear waits for the next data."""
+    offer = AnyOffer.objects.filter(merchant=merchant, wine=wine_id, terms=terms, withdrawn_at=None).first()
     if offer is None:
-        return False
+        return None
     price = offer.case_price or offer.native_price or offer.price_usd
-    return not Listing.objects.filter(merchant=merchant, wine=left.wine_id, terms=left.terms, price__lte=price).exists()
+    if Listing.objects.filter(merchant=merchant, wine=wine_id, terms=terms, price__lte=price).exists():
+        return None
+    return offer
+
+
+def describe_bottle(listed: ListingDetails) -> tuple[object, ...]:
+    """Returns what the export and the webhook of one Shopify variant say alike."""
+    return listed.title, listed.vintage, listed.packing or Packing(1, BOTTLE_ML)

@@ -12,12 +12,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import datetime
+from typing import NamedTuple
 
 from django.db.models import Q, QuerySet
 
 from jobs.lib.database import execute
 from pricing.listings import joining, state
-from pricing.listings.shop_listings import FindInFile
 from pricing.models import Listing, Merchant
 from pricing.names.listed import ListedPrice
 
@@ -39,34 +39,57 @@ def by_system_id(merchant_id: str, system_ids: Collection[str]) -> QuerySet[List
     return Listing.objects.filter(has_system_id | Q(source_id__any_of=system_ids), merchant=merchant_id)
 
 
-def find_for_file(
-    merchant: Merchant, prices: Sequence[ListedPrice], in_file: FindInFile, *, now: datetime
-) -> dict[str, Listing]:
+def find_for_file(merchant: Merchant, prices: Sequence[ListedPrice], *, now: datetime) -> dict[str, Listing]:
     """Locks the listings of a file's rows, and gives them the rows' IDs. Returns them by these."""
     products = [price for price in prices if price.is_shop_product or price.pair]
     if not products:
         return {}
     stored = _lock(merchant, products)
-    other_rows = set(in_file([listing.source_id for listing in stored]))
-    listings = _join_copies(merchant, products, stored, other_rows, now)
-    rename(merchant, listings)
+    _rename(merchant, _find_with_moved_sku(products, stored))
+    listings = _join_copies(merchant, products, stored, now)
+    _rename(merchant, listings)
     return listings
+
+
+class WebhookListings(NamedTuple):
+    """`by_system_id` has those of a webhook's prices, and those that it may remove.
+
+    `only_exported` are the source IDs of the product's other variants, of which we know only from an export.
+    """
+
+    by_system_id: dict[str, Listing]
+    only_exported: list[str]
 
 
 def find_for_webhook(
-    merchant: Merchant, prices: Sequence[ListedPrice], *, removed: str | None, now: datetime
-) -> dict[str, Listing]:
-    """Locks the listings of a webhook's prices, and those that it may remove. Returns them by their system IDs."""
-    stored = _lock(merchant, prices, removed)
-    listings = _join_copies(merchant, prices, stored, set(), now)
-    joined = {listing.pk for listing in listings.values()}
+    merchant: Merchant, prices: Sequence[ListedPrice], *, removed: str | None, handle: str, now: datetime
+) -> WebhookListings:
+    """Locks the listings of a webhook's product. `handle` is that of a Shopify product."""
+    stored = _lock(merchant, prices, removed, handle)
+    found = WebhookListings(_join_copies(merchant, prices, stored, now), [])
+    joined = {listing.pk for listing in found.by_system_id.values()}
     for listing in stored:
-        if listing.pk is not None and listing.pk not in joined:
-            listings.setdefault(listing.system_id or listing.source_id, listing)
-    return listings
+        if listing.pk is None or listing.pk in joined:
+            continue
+        if handle and not listing.system_id and listing.handle.partition("/")[0] == handle:
+            found.only_exported.append(listing.source_id)
+        else:
+            found.by_system_id.setdefault(listing.system_id or listing.source_id, listing)
+    return found
 
 
-def rename(merchant: Merchant, listings: Mapping[str, Listing]) -> None:
+def _find_with_moved_sku(rows: Sequence[ListedPrice], stored: Sequence[Listing]) -> dict[str, Listing]:
+    """Returns the listings whose ID an export now gives to another Shopify variant, by their system IDs."""
+    handles = {row.source_id: row.handle for row in rows if not row.system_id}
+    moved = {}
+    for listing in stored:
+        has_real_handle = listing.system_id and listing.handle not in ("", listing.source_id)
+        if has_real_handle and handles.get(listing.source_id, listing.handle) != listing.handle:
+            moved[listing.system_id] = listing
+    return moved
+
+
+def _rename(merchant: Merchant, listings: Mapping[str, Listing]) -> None:
     """Gives listings the source IDs under which they are passed."""
     renamed = {new_id: listing for new_id, listing in listings.items() if listing.source_id != new_id}
     if not renamed:
@@ -83,12 +106,17 @@ def rename(merchant: Merchant, listings: Mapping[str, Listing]) -> None:
         listing.source_id = new_id
 
 
-def _lock(merchant: Merchant, prices: Sequence[ListedPrice], removed: str | None = None) -> list[Listing]:
+def _lock(
+    merchant: Merchant, prices: Sequence[ListedPrice], removed: str | None = None, handle: str = ""
+) -> list[Listing]:
     system_ids = {price.system_id for price in prices} - {""}
-    handles = {name for price in prices for name in (price.handle, price.sku)} - {""}
-    condition = Q(source_id__any_of={price.source_id for price in prices} | system_ids)
+    handles = {price.handle for price in prices} - {""}
+    source_ids = {price.source_id for price in prices} | {price.sku for price in prices if price.sku}
+    condition = Q(source_id__any_of=source_ids | system_ids)
     condition |= Q(system_id__any_of=system_ids) & ~Q(system_id="")
     condition |= Q(handle__any_of=handles) & ~Q(handle="")
+    if handle:
+        condition |= Q(handle=handle) | Q(handle__startswith=f"{handle}/")
     if removed is not None:
         state.lock_removed(merchant, removed)
         condition |= state.select_removed(removed)
@@ -100,10 +128,10 @@ def _lock(merchant: Merchant, prices: Sequence[ListedPrice], removed: str | None
 
 
 def _join_copies(
-    merchant: Merchant, prices: Sequence[ListedPrice], stored: Sequence[Listing], other_rows: set[str], now: datetime
+    merchant: Merchant, prices: Sequence[ListedPrice], stored: Sequence[Listing], now: datetime
 ) -> dict[str, Listing]:
     """Returns the listing of each price that has one, by the price's source ID."""
-    index = _ListingIndex(stored, other_rows)
+    index = _ListingIndex(stored)
     listings = {}
     for price in prices:
         copies = index.take(price)
@@ -116,10 +144,10 @@ def _join_copies(
 
 
 class _ListingIndex:
-    """Finds the stored listings of a product. Each goes to one price only, and a row of a file keeps its own."""
+    """Finds the stored listings of a product. Each goes to one price only."""
 
-    def __init__(self, listings: Iterable[Listing], other_rows: set[str]) -> None:
-        self._taken = set(other_rows)
+    def __init__(self, listings: Iterable[Listing]) -> None:
+        self._taken: set[int] = set()
         self._by_source_id: dict[str, Listing] = {}
         self._by_system_id: dict[str, list[Listing]] = defaultdict(list)
         self._by_handle: dict[str, list[Listing]] = defaultdict(list)
@@ -131,16 +159,28 @@ class _ListingIndex:
                 self._by_handle[listing.handle].append(listing)
 
     def take(self, price: ListedPrice) -> list[Listing]:
-        found = list(self._by_system_id[price.system_id])
-        for listing in (*self._by_handle[price.handle], *self._by_handle[price.sku]):
+        found = [
+            self._by_source_id.get(price.source_id),
+            *self._by_system_id[price.system_id],
+            self._find_by_sku(price),
+        ]
+        for listing in self._by_handle[price.handle]:
             # A handle leads from an export to the shop's system, and back. Within each, the IDs decide.
             if bool(listing.system_id) != bool(price.system_id):
                 found.append(listing)
-        copies = {listing.source_id: listing for listing in found if listing.source_id not in self._taken}
-        if own := self._by_source_id.get(price.source_id):
-            copies[own.source_id] = own
+        stored = {listing.pk: listing for listing in found if listing and listing.pk}  # a join has deleted the others
+        copies = {pk: listing for pk, listing in stored.items() if pk not in self._taken}
         self._taken.update(copies)
         return list(copies.values())
+
+    def _find_by_sku(self, price: ListedPrice) -> Listing | None:
+        """Finds an exported variant whose handle has changed, or is unknown. A SKU alone may be a repeated one."""
+        listing = self._by_source_id.get(price.sku)
+        if listing is None or listing.system_id or not listing.handle:
+            return None
+        if joining.describe_bottle(state.listing_details(listing)) != joining.describe_bottle(price.listed):
+            return None
+        return listing
 
 
 def _release_handles(prices: Sequence[ListedPrice], listings: Mapping[str, Listing], stored: Sequence[Listing]) -> None:

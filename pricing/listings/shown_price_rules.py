@@ -17,18 +17,18 @@ from pricing.names.listed import PricePair
 
 
 class ShopEvidence(NamedTuple):
-    """Whether we can read a shop's list, and how many of its products show their entered price or another one."""
+    """Whether we can read a shop's list, and how many of its products show their entered price, or that with VAT."""
 
     has_list: bool
-    agreeing: int = 0
-    differing: int = 0
+    as_entered: int = 0
+    with_tax: int = 0
 
     @property
-    def shows_other_prices(self) -> bool:
-        return self.differing > self.agreeing
+    def adds_tax(self) -> bool:
+        return self.with_tax > self.as_entered
 
 
-def settle(sent: PricePair, known: PricePair, shop: ShopEvidence) -> PricePair | None:
+def settle(sent: PricePair, known: PricePair, shop: ShopEvidence, *, is_export: bool = False) -> PricePair | None:
     """Returns a listing's new pair of prices, or None if we cannot tell what visitors see.
 
     A result without a shown price means that nothing speaks against the entered one.
@@ -36,18 +36,16 @@ def settle(sent: PricePair, known: PricePair, shop: ShopEvidence) -> PricePair |
     if sent.entered is None:
         return _pair_listed_price(sent.shown, known)
     if sent.shown is not None:
-        return PricePair(sent.entered, sent.shown)
-    if known.shown is None:
-        if shop.has_list or shop.shows_other_prices:
-            return None
-        return PricePair(sent.entered)
-    if sent.entered == known.entered:
+        return sent
+    if known.shown is not None and known.entered == sent.entered:
         return known
-    if _is_shown_as_entered(sent, known, shop):
+    if known.shown is not None and known.entered == known.shown:
         return PricePair(sent.entered, sent.entered)
-    if shop.has_list:
-        return None
-    return _add_same_tax(sent.entered, known)
+    if not shop.has_list:
+        return _settle_without_list(sent.entered, known, shop, is_export=is_export)
+    if known.entered is None and known.shown == sent.entered:
+        return known  # nothing changes, so it is not worth a check. But it may be chance, and so proves nothing
+    return None
 
 
 def _pair_listed_price(shown: Decimal | None, known: PricePair) -> PricePair:
@@ -61,15 +59,21 @@ def _pair_listed_price(shown: Decimal | None, known: PricePair) -> PricePair:
     return PricePair(shown=shown)
 
 
-def _is_shown_as_entered(sent: PricePair, known: PricePair, shop: ShopEvidence) -> bool:
-    """Returns whether visitors see a new entered price as it is, given what they saw before."""
-    if known.entered == known.shown:
-        return True
-    has_entered_shown_price = known.shown in (sent.entered, sent.regular)
-    if known.entered is not None:
-        # The merchant has begun to enter prices with VAT, or has raised this one by as much. A list can tell.
-        return has_entered_shown_price and not shop.has_list
-    return has_entered_shown_price or (not shop.has_list and shop.agreeing > shop.differing)
+def _settle_without_list(
+    entered: Decimal, known: PricePair, shop: ShopEvidence, *, is_export: bool
+) -> PricePair | None:
+    as_entered = PricePair(entered, entered)
+    if known.shown is None:
+        if is_export and shop.adds_tax:
+            return None
+        return PricePair(entered)
+    if known.entered is None:  # we know the product only from a list that we can no longer read
+        if entered == known.shown or shop.as_entered > shop.with_tax:
+            return as_entered
+        return None
+    if entered == known.shown and not is_export:  # the merchant now enters prices with VAT
+        return as_entered
+    return _add_same_tax(entered, known)
 
 
 def _add_same_tax(entered: Decimal, known: PricePair) -> PricePair | None:

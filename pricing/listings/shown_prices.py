@@ -17,7 +17,7 @@ from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
 from pricing.listings import list_checks, shown_price_rules, state
 from pricing.listings.shown_price_rules import ShopEvidence
 from pricing.models import Listing, Merchant
-from pricing.money.tax_rates import find_tax_factor
+from pricing.money.tax_rates import MIN_TAX_FACTOR, find_tax_factor
 from pricing.names.listed import ListedPrice, PricePair
 
 
@@ -35,7 +35,8 @@ def settle(
     """Sorts the prices into those that we know and those in doubt. `listings` are by source ID. Changes nothing."""
     shop = ShopEvidence(has_list=False)
     if any(price.pair and price.pair.shown is None for price in prices):
-        shop = load_evidence(merchant)
+        needs_counts = is_export or any(each.shown_price and not each.entered_price for each in listings.values())
+        shop = load_evidence(merchant, needs_counts=needs_counts)
     settled = SettledPrices([], [], shop.has_list)
     for price in prices:
         if price.pair is None:
@@ -47,7 +48,8 @@ def settle(
         if is_export and shop.has_list and not is_on_sale:
             pair = None  # the product may have a password, which an export does not show
         else:
-            pair = shown_price_rules.settle(price.pair, known, _evidence_for(price, known, shop, merchant))
+            evidence = _evidence_for(price, known, shop, merchant)
+            pair = shown_price_rules.settle(price.pair, known, evidence, is_export=is_export)
         if pair is not None:
             settled.prices.append(_with_pair(price, pair, listing, is_export=is_export))
         elif state.has_price(price):
@@ -57,17 +59,22 @@ def settle(
     return settled
 
 
-def load_evidence(merchant: Merchant) -> ShopEvidence:
-    if list_checks.has_list(merchant):
-        return ShopEvidence(has_list=True)
-    paired = Listing.objects.filter(merchant=merchant, entered_price__isnull=False, shown_price__isnull=False)
-    agrees = Q(entered_price=F("shown_price"))
-    counts = paired.aggregate(agreeing=Count("pk", filter=agrees), differing=Count("pk", filter=~agrees))
+def load_evidence(merchant: Merchant, *, needs_counts: bool = True) -> ShopEvidence:
+    has_list = list_checks.has_list(merchant)
+    if has_list or not needs_counts:
+        return ShopEvidence(has_list)
+    counts = Listing.objects.filter(merchant=merchant).aggregate(
+        as_entered=Count("pk", filter=Q(shown_price=F("entered_price"))),
+        with_tax=Count("pk", filter=Q(shown_price__gte=F("entered_price") * MIN_TAX_FACTOR)),
+    )
     return ShopEvidence(has_list=False, **counts)
 
 
 def ask_list(merchant: Merchant, settled: SettledPrices, listings: Mapping[str, Listing], *, now: datetime) -> None:
-    """Has the shop's list read for the doubted prices. Their listings remember them, to be paired with its answer."""
+    """Has the shop's list read for the doubted prices. Their listings remember them, to be paired with its answer.
+
+    Call it after the other prices are recorded, since the shop's row is locked after wines.
+    """
     if not (settled.doubted and settled.has_list):
         return
     waiting = []

@@ -12,17 +12,20 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from django.db.models import Exists, OuterRef, QuerySet
+from django.conf import settings
+from django.db.models import Exists, OuterRef, Q, QuerySet, Value
+from django.db.models.functions import Coalesce
 
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
 from pricing.currencies import exchange_rates
 from pricing.listings import state
-from pricing.models import AnyOffer, Listing, Merchant, MissingRow, Wine
+from pricing.models import AnyOffer, Listing, Merchant, Wine
 from pricing.models.offer_details import OFFER_DETAILS
 from pricing.names.listed import ListedPrice, observe
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation, WineTerms
 from pricing.terms import Basis, Terms
+from pricing.times import ALWAYS
 
 
 class ShopProduct(NamedTuple):
@@ -135,15 +138,12 @@ def prefer_cheaper_products(
 ) -> list[PriceObservation]:
     """Replaces the observation of a shop system's product if the shop sells its wine for less as another product.
 
-    `prices` are those of the observations. A product that has left the merchant's files does not count.
+    `prices` are those of the observations.
     """
-    wine_ids = {observed.wine_id for observed, new in zip(observations, prices, strict=True) if new.is_shop_product}
-    if not wine_ids:
+    products = [observed for observed, new in zip(observations, prices, strict=True) if new.is_shop_product]
+    if not products:
         return list(observations)
-    has_left = MissingRow.objects.filter(
-        merchant=merchant, source_id=OuterRef("source_id"), since__gte=OuterRef("occurred_at"), is_sent_apart=False
-    )
-    on_sale = _load_products(_with_price(merchant, wine_ids).exclude(Exists(has_left)))
+    on_sale = _load_products(_select_competing(merchant, products, [price.source_id for price in prices]))
     preferred = []
     for observed, new in zip(observations, prices, strict=True):
         listing = listings[new.source_id]
@@ -153,6 +153,29 @@ def prefer_cheaper_products(
         else:
             preferred.append(observed)
     return preferred
+
+
+def _select_competing(
+    merchant: Merchant, observations: Sequence[PriceObservation], source_ids: Sequence[str]
+) -> QuerySet[Listing]:
+    """Selects the listings that are being recorded, and the others of their wines that we can still believe.
+
+    Such a listing was confirmed lately, and the last complete file did not lack it: a shop may delete a product without
+    telling us. Nor is it below the offer, so that one product never brings a drop for another.
+    """
+    since = min(observed.occurred_at for observed in observations) - settings.SOURCE_GRACE_PERIOD
+    last_file = Coalesce("merchant__catalogue_settings__as_of", Value(ALWAYS))
+    is_in_recent_file = Q(in_file=True, merchant__catalogue_settings__as_of__gte=since)
+    is_recent = Q(occurred_at__gte=since) & (Q(in_file=True) | Q(occurred_at__gt=last_file))
+    offers = AnyOffer.objects.filter(
+        merchant=merchant, wine=OuterRef("wine"), terms=OuterRef("terms"), withdrawn_at=None
+    )
+    dearer_offer = offers.alias(price=Coalesce("case_price", "native_price", "price_usd")).filter(
+        price__gt=OuterRef("price")
+    )
+    is_believed = (is_in_recent_file | is_recent) & ~Exists(dearer_offer)
+    listings = _with_price(merchant, {observed.wine_id for observed in observations})
+    return listings.filter(Q(source_id__any_of=source_ids) | is_believed)
 
 
 def _choose_cheapest(observed: PriceObservation, others: Sequence[PriceObservation]) -> PriceObservation:

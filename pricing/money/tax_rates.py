@@ -4,6 +4,7 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from pricing.money import CENT
 
+MIN_TAX_FACTOR = Decimal("1.045")  # 5%, less what rounding can take
 MAX_TAX_FACTOR = Decimal("1.28")  # Hungary's VAT is 27%
 TAX_RATES = (*range(5, 28), Decimal("8.1"), Decimal("25.5"))  # in per cent
 

@@ -67,14 +67,10 @@ class ListingDetails:
 
 
 class PricePair(NamedTuple):
-    """The price of a WooCommerce product as its merchant has entered it, and as visitors see it. None is unknown.
-
-    `regular` is the entered price before a sale.
-    """
+    """The price of a WooCommerce product as its merchant has entered it, and as visitors see it. None is unknown."""
 
     entered: Decimal | None = None
     shown: Decimal | None = None
-    regular: Decimal | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -74,6 +74,7 @@ class ShopUpdate:
     occurred_at: datetime
     remaining: frozenset[str] = frozenset()
     family: ProductFamily | None = None
+    handle: str = ""  # of a Shopify product, if the webhook has all its variants
     needs_list: bool = False  # only the shop's list can tell which of the product's variations are on sale
 
 

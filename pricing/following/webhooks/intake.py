@@ -87,9 +87,11 @@ def record_update(
     """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
     with transaction.atomic(savepoint=False):
         update = apply_product_state(merchant, update)
-        found = shop_products.find_for_webhook(merchant, update.prices, removed=update.removed, now=now)
-        source_ids = {system_id: listing.source_id for system_id, listing in found.items()}
-        listings = {listing.source_id: listing for listing in found.values()}
+        found = shop_products.find_for_webhook(
+            merchant, update.prices, removed=update.removed, handle=update.handle, now=now
+        )
+        source_ids = {system_id: listing.source_id for system_id, listing in found.by_system_id.items()}
+        listings = {listing.source_id: listing for listing in found.by_system_id.values()}
         settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
         doubted = [price.source_id for price in settled.doubted]
         results = listings_services.record_prices(
@@ -102,6 +104,15 @@ def record_update(
             attributes=attributes,
             now=now,
         )
+        if found.only_exported:
+            listings_services.remove_from_file(
+                merchant=merchant,
+                source_ids=found.only_exported,
+                withdrawal_reason=KeptReason.GONE.value,
+                at=update.occurred_at,
+                attributes=attributes,
+                now=now,
+            )
         shown_prices.ask_list(merchant, settled, listings, now=now)
         if update.needs_list:
             list_checks.ask_for_check(merchant, now=now)

@@ -21,7 +21,6 @@ from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.catalogues.row_source import imported_files
 from pricing.listings import joining, state
 from pricing.models import CatalogueFile, Listing, Merchant
-from pricing.names.bottle_sizes import BOTTLE_ML
 
 CHUNK = 1_000
 SYSTEM_ID = r"^(woocommerce/[0-9]+|shopify/[0-9]+/[0-9]+)$"
@@ -56,7 +55,7 @@ def _mark_exported(merchant: Merchant, run: Run) -> None:
     is_exported = Q(in_file=True) | Q(created_at__gte=exports[-1].received_at)
     unmarked = Listing.objects.filter(is_exported, merchant=merchant, system_id="", handle="")
     if exports[0].has_format(Format.SHOPIFY_TEXT):
-        # Until the next export brings the handle, a webhook finds the listing by this SKU.
+        # A row without a SKU has its handle as its ID. A SKU stands in for it until the next export or webhook.
         _update(unmarked.exclude(source_id__startswith="page/"), run, handle=F("source_id"))
     elif _has_product_ids(exports[0]):
         system_id = Concat(Value("woocommerce/"), "source_id", output_field=TextField())
@@ -100,7 +99,7 @@ def _find_shopify_copies(listings: QuerySet[Listing]) -> Iterator[list[int]]:
 
 
 def _describe(listing: Listing) -> tuple[object, ...]:
-    return listing.title, listing.vintage, listing.pack or 1, listing.size_ml or BOTTLE_ML, listing.terms
+    return joining.describe_bottle(state.listing_details(listing))
 
 
 def _may_have_same_page(first: Listing, second: Listing) -> bool:

@@ -54,7 +54,8 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     if len(source_ids) != len(prices):
         raise FeedError(422, "invalid_product", "Two variants have the same ID.", field="variants")
     remaining = _all_variants(product, prefix) - source_ids if for_sale else frozenset()
-    return ShopUpdate(prices, removed=prefix, occurred_at=occurred_at, remaining=remaining)
+    handle = "" if remaining else webhook_fields.link(product.get("handle"))
+    return ShopUpdate(prices, removed=prefix, occurred_at=occurred_at, remaining=remaining, handle=handle)
 
 
 def _is_published(product: dict[str, Any], now: datetime) -> bool:

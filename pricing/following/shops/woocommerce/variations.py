@@ -69,21 +69,21 @@ def _apply_variation(
 
     is_newer = not product.changed_at or variation.occurred_at > product.changed_at
     if not is_newer and variation.system_id not in product.variations:
-        return unpriced
+        return unpriced  # the product has removed it since
     if is_newer and not family.is_sold:  # a variation repeats that its product is hidden or a draft
         product.is_sold = False
     elif _is_on_sale_since(listing, product):
         product.is_sold = True
-    is_sold = product.is_sold and not _is_unknown_to_list(merchant, product, listing)
 
-    is_waiting = family.shares_stock and not variation.in_stock
-    is_held = variation.in_stock and not is_sold
     product.variations[variation.system_id] = None
-    if variation.price and (is_waiting or is_held):
-        product.variations[variation.system_id] = str(variation.price)
-    if is_sold:
+    is_public = product.is_sold and not _is_unknown_to_list(merchant, product, listing)
+    if is_public and variation.in_stock:
         return replace(update, prices=[variation])
-    return replace(unpriced, needs_list=is_held and family.is_sold)
+    if variation.price and (variation.in_stock or family.shares_stock):  # its product's webhook may bring it back
+        product.variations[variation.system_id] = str(variation.price)
+    if is_public:
+        return replace(update, prices=[variation])
+    return replace(unpriced, needs_list=variation.in_stock and family.is_sold)
 
 
 def _is_on_sale_since(listing: Listing | None, product: VariableProduct) -> bool:
@@ -147,8 +147,8 @@ def _hold_or_release(
 def _stored_variation(system_id: str, listing: Listing, price: Decimal | None, at: datetime) -> ListedPrice:
     pair = None
     is_released = price is not None and listing.price is None
-    if is_released and any(state.price_pair(listing)) and price != listing.shown_price:
-        pair = PricePair(entered=price)  # it was held as it came
+    if is_released and price != listing.shown_price:
+        pair = PricePair(entered=price)  # it was held as it came, perhaps without VAT
     return ListedPrice(
         system_id,
         state.listing_details(listing),

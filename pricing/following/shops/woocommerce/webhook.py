@@ -11,7 +11,6 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
-from decimal import Decimal
 from typing import Any
 
 from pricing.feeds import fields
@@ -87,19 +86,11 @@ def _with_displayed_price(sent: ListedPrice, product: dict[str, Any]) -> ListedP
         return sent
     displayed, stated = read_displayed_price(entered, sent.currency, price_html)
     is_untaxed = product.get("tax_status") in UNTAXED or product.get("tax_class") == "zero-rate"
-    if displayed != entered or is_untaxed:
-        pair = PricePair(entered, displayed)
-    else:  # the shop may have left out the VAT, for lack of a visitor's location
-        pair = PricePair(entered, regular=_read_regular_price(product, sent.currency))
+    pair = PricePair(entered, displayed)
+    if displayed == entered and not is_untaxed:
+        pair = PricePair(entered)  # the shop may have left out the VAT, for lack of a visitor's location
     listed = replace(sent.listed, tax=stated.tax or sent.listed.tax, basis=sent.listed.basis or stated.basis)
     return replace(sent, listed=listed, price=displayed, pair=pair)
-
-
-def _read_regular_price(product: dict[str, Any], currency: str) -> Decimal | None:
-    try:
-        return webhook_fields.price(product.get("regular_price"), "regular_price", currency)
-    except FeedError:
-        return None  # it is only a hint
 
 
 def _is_sold(product: dict[str, Any]) -> bool:

@@ -1,10 +1,12 @@
 """A shop's product is one listing, at the price that visitors see, whether a list, a webhook or an export brings it."""
 
+from datetime import timedelta
 from decimal import Decimal
 
 import pytest
 from django.core import mail
 from django.db import connection
+from django.db.models import F
 
 from jobs.testing import published
 from pricing.catalogues import report
@@ -79,6 +81,54 @@ def test_a_purchase_of_the_dearer_product_leaves_the_cheaper_one_on_offer(site):
     assert shop.offers() == {BOTTLE: 30}
 
 
+def test_a_product_that_was_deleted_without_a_webhook_stops_setting_the_price(site):
+    shop = WooCommerceShop(site, [simple(11, 1, 30), simple(13, 2, 20)])
+    shop.report_product(shop.products[0])
+    shop.products[0] = again = simple(12, 1, 45)
+    shop.send_export()
+    shop.report_product(again)
+    assert shop.offers()[BOTTLE] == 45
+
+
+def test_a_product_of_which_we_have_not_heard_for_a_week_does_not_set_the_price(site):
+    shop = WooCommerceShop(site, [old := simple(11, 1, 30), new := simple(12, 1, 45)])
+    shop.report_product(old)
+    Listing.objects.update(occurred_at=F("occurred_at") - timedelta(days=8))
+    shop.report_product(new)
+    assert shop.offers() == {BOTTLE: 45}
+
+
+def test_a_held_price_of_one_product_does_not_replace_that_of_another(site):
+    shop = WooCommerceShop(site, [mistyped := simple(11, 1, 40), wine := simple(12, 1, 40)])
+    shop.report_product(mistyped)
+    assert put_on_sale(shop, mistyped, 3)["results"][0]["reason"] == "held"
+    put_on_sale(shop, wine, 35)
+    assert shop.offers() == {BOTTLE: 35}
+
+
+def test_shopify_variants_that_swap_their_skus_keep_their_listings(site):
+    shop = ShopifyShop(site, [first := simple(11, 1, 30), second := simple(13, 2, 20)])
+    shop.send_export()
+    for product in shop.products:
+        shop.report_product(product)
+    header, *rows = shop.export_rows()
+    rows[0][6], rows[1][6] = rows[1][6], rows[0][6]
+    shop.export_rows = lambda: [header, *rows]
+    shop.send_export()
+    shop.report_deletion(first)
+    assert (shop.offers(), Listing.objects.count()) == ({(second.cuvee, 750): 20}, 2)
+
+
+def test_an_exported_shopify_variant_follows_a_new_handle_and_ends_when_it_is_removed(site):
+    shop = ShopifyShop(site, [wine := simple(11, 1, 35), sized := with_sizes(20, 2, 30, 60)])
+    shop.send_export()
+    wine.variants[0].regular = Decimal(45)
+    shop.send_now("products/update", shop.document(wine) | {"handle": "renamed"})
+    sized.variants.pop()
+    shop.report_product(sized)
+    assert (shop.offers(), Listing.objects.count()) == ({BOTTLE: 45, (2, 750): 30}, 3)
+
+
 def test_a_shopify_product_with_the_handle_and_sku_of_a_deleted_one_is_one_listing(site):
     shop = ShopifyShop(site, [old := simple(11, 1, 45)])
     shop.send_export()
@@ -143,12 +193,29 @@ def run_and_disconnect(function, *arguments):
         connection.close()
 
 
-def test_a_sale_in_a_gross_shop_and_a_webhook_without_price_html_need_no_list(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 30), other := simple(12, 2, 30)])
+def test_a_gross_shop_needs_its_list_only_for_the_first_change_of_a_price(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)])
     shop.follow()
+    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
     put_on_sale(shop, wine, 25)
-    shop.send("product.updated", shop.document(other, other.variants[0]) | {"price": "20", "price_html": None})
-    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 25, (2, 750): 20}, None)
+    shop.settle()
+    assert shop.offers() == {BOTTLE: 25}
+    put_on_sale(shop, wine, 22)
+    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 22}, None)
+
+
+def test_a_webhook_without_price_html_gives_its_price_as_it_is(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)], tax_factor="1.2")
+    shop.follow()
+    shop.send("product.updated", shop.document(wine, wine.variants[0]) | {"price": "20", "price_html": None})
+    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 20}, None)
+
+
+def test_one_product_with_a_surcharge_stops_no_webhook_of_another(site):
+    shop = WooCommerceShop(site, [odd := simple(12, 2, 10), wine := simple(11, 1, 30)])
+    shop.send("product.updated", shop.document(odd, odd.variants[0]) | {"price_html": "$11.00"})
+    put_on_sale(shop, wine, 22)
+    assert shop.offers()[BOTTLE] == 22
 
 
 def test_a_price_that_is_only_shown_without_vat_is_no_drop(site):
@@ -201,6 +268,21 @@ def test_a_variation_of_a_draft_is_no_offer_in_a_shop_that_we_do_not_follow(site
     shop = WooCommerceShop(site, [draft := with_sizes(20, 1, 15, 30, status="draft")])
     shop.report_variant(draft, draft.variants[0])
     assert shop.offers() == {}
+
+
+def test_a_price_that_was_held_without_vat_is_not_released_as_it_is(site):
+    shop = WooCommerceShop(
+        site, [simple(11, 2, 25), draft := with_sizes(20, 1, 15, 30, status="draft")], tax_factor="1.2"
+    )
+    shop.has_location = False
+    shop.report_creation(draft)
+    Listing.objects.update(entered_price=None)  # as 0.8.0 has stored it
+    shop.follow()
+    draft.status = "publish"
+    shop.report_product(draft)
+    assert BOTTLE not in shop.offers()
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 18
 
 
 def test_a_variation_of_a_scheduled_product_stays_once_the_list_has_it(site):
