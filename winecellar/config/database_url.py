@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from typing import Any
-from urllib.parse import unquote
+from urllib.parse import quote, unquote
 
 import environ
 
@@ -21,6 +21,8 @@ READ_WRITE = "read-write"  # libpq skips standbys and demoted primaries
 SSL_MODES = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}
 PATH_OPTIONS = {"host", "passfile", "sslcert", "sslcrl", "sslcrldir", "sslkey", "sslrootcert"}
 OPTION = re.compile(r"[?&][A-Za-z_]{4,}=[^&#]*")
+ADVISED_ESCAPE = re.compile(r"%(?:2F|3F|23|25|2C)", re.IGNORECASE)
+LEFT_UNESCAPED = re.compile(r"#|%(?![0-9A-F]{2})", re.IGNORECASE)
 
 
 def read(url: str) -> dict[str, Any]:
@@ -31,7 +33,7 @@ def read(url: str) -> dict[str, Any]:
     if scheme not in environ.Env.POSTGRES_FAMILY:
         raise ValueError("Must begin with postgres://, without quotation marks around it.")
     try:
-        config: dict[str, Any] = environ.Env.db_url_config(url)
+        config: dict[str, Any] = environ.Env.db_url_config(_complete_escapes(url))
     except ValueError:  # the part before a “/” in the password is taken for the port
         raise ValueError(INVALID_PORT) from None
     has_false_escape = "\N{REPLACEMENT CHARACTER}" in config["PASSWORD"]  # as in “100%beef”
@@ -67,6 +69,21 @@ def _split_after_server(url: str) -> tuple[str, str]:
     address = url.partition("://")[2]
     server = re.split(r"[/?]", address)[0]
     return server, address.removeprefix(server)
+
+
+def _complete_escapes(url: str) -> str:
+    """Rewrites a URL that is escaped as we advise, so that django-environ decodes it.
+
+    That decodes nothing if the login has a bracket or a #, or if the path is missing. Any other URL stays as it is, so
+    a password such as “a#b%23” can still be written without escapes.
+    """
+    server, rest = _split_after_server(url)
+    login, at_sign, hosts = server.rpartition("@")
+    if LEFT_UNESCAPED.search(login) or not ADVISED_ESCAPE.search(url):
+        return url
+    scheme = url.partition("://")[0]
+    escaped = quote(login, safe="%:@", errors="surrogateescape")
+    return f"{scheme}://{escaped}{at_sign}{hosts}/{rest.removeprefix('/')}"
 
 
 def _has_cut_password(url: str) -> bool:

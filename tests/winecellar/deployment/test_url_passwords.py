@@ -1,5 +1,7 @@
 """A password in an address is read as it was meant, or refused with advice. No message shows it."""
 
+import random
+import string
 from itertools import product
 from urllib.parse import quote
 
@@ -8,8 +10,17 @@ import pytest
 from winecellar.config import checks, database_url, email_url, parsers, payments_url
 from winecellar.config.url_passwords import ADVICE
 
-SIGNS = ["", *"@#/?[],:=&ä℀", "%be"]
+SIGNS = ["", *"@#/?[],:=&ä℀", "%be", "[x]"]
 PASSWORDS = [f"{start}{one}Wine{two}7" for start, one, two in product(["", "2024", "Wine"], SIGNS, SIGNS)]
+
+
+def escape_as_advised(password, read):
+    """Follows the table in docs/hosting/settings.md, and escapes nothing else."""
+    for sign, escape in [("%", "%25"), ("/", "%2F"), ("?", "%3F"), ("#", "%23")]:
+        password = password.replace(sign, escape)
+    if read is read_replica:
+        return password.replace(",", "%2C")
+    return password
 
 
 def read_mail(password):
@@ -37,12 +48,33 @@ def test_a_password_is_read_as_meant_or_refused_with_advice_that_works(read):
             assert read(password) == (password, "server.example")
         except ValueError as error:
             refusals.add(str(error))
-        if password.isascii():
-            assert read(quote(password, safe="@:=&")) == (password, "server.example")
+        if password.isascii() or read is not read_mail:
+            assert read(escape_as_advised(password, read)) == (password, "server.example")
+            assert read(quote(password, safe="")) == (password, "server.example")
     assert refusals
     for refusal in refusals:
         assert ADVICE in refusal
         assert "wine" not in refusal.lower()
+
+
+@pytest.mark.parametrize("read", [read_mail, read_database, read_replica])
+def test_a_generated_password_that_is_escaped_as_advised_is_read_as_meant(read):
+    generator = random.Random(1)
+    for _ in range(200):
+        password = "".join(generator.choices(string.ascii_letters + string.digits + string.punctuation, k=24))
+        assert read(escape_as_advised(password, read)) == (password, "server.example")
+
+
+@pytest.mark.parametrize("password", ["a[b]c", "a[b]%41", "a#b%23", "a[b]%23%", "100%[sure]"])
+def test_a_database_password_that_is_plainly_not_escaped_is_read_as_written(password):
+    assert read_database(password) == (password, "server.example")
+
+
+@pytest.mark.parametrize(("written", "meant"), [("a[b]%23c", "a[b]#c"), ("a[b]c", "a[b]c")])
+@pytest.mark.parametrize("rest", ["/cellar?host=%2Fsockets", "%2Fsockets/cellar", "db.example?service=cellar"])
+def test_a_database_password_changes_no_other_part_of_its_url(written, meant, rest):
+    expected = database_url.read(f"postgres://me:plain@{rest}") | {"PASSWORD": meant}
+    assert database_url.read(f"postgres://me:{written}@{rest}") == expected
 
 
 def test_only_a_database_can_have_a_password_that_is_not_ascii():
