@@ -34,6 +34,10 @@ NO_GREETING = (
     "The email provider cannot be reached: it accepts the connection, but sends no greeting. If its port uses TLS from"
     " the start, as 465 does, choose that instead of STARTTLS."
 )
+HUNG_UP = (
+    "The mail server hangs up without a greeting. It may have too many connections, or use TLS from the start on this"
+    " port."
+)
 
 
 class _HttpDeadline:
@@ -97,6 +101,10 @@ def never_connected(error: BaseException | None) -> bool:
 
 LOWEST_REPLY_CODE = 200
 END_OF_EMAIL = b"\r\n.\r\n"
+
+
+class HungUpError(AwayError):
+    """The server has ended a new connection instead of greeting us."""
 
 
 class _TrialEndedError(Exception):
@@ -225,9 +233,16 @@ class SmtpBackend(GreetingBackend):
                 return int(super().send_messages(email_messages) or 0)
         except OSError as error:
             if self._awaits_greeting and not self.use_ssl:
-                raise AwayError(NO_GREETING) from error
+                if _is_timeout(error):
+                    raise AwayError(NO_GREETING) from error
+                raise HungUpError(HUNG_UP) from error
             if self._awaits_final_reply:
                 raise UnknownOutcomeError(LOST_ANSWER) from error
             if self._awaits_recipient_reply:  # servers look up the recipient's domain then, which may be the slow one
                 raise RejectedError(NO_ANSWER_TO_RECIPIENT) from error
             raise
+
+
+def _is_timeout(error: OSError) -> bool:
+    """Returns whether we have stopped waiting. smtplib reports a timeout as a lost connection."""
+    return isinstance(error, TimeoutError) or isinstance(error.__context__, TimeoutError)

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import smtplib
+import ssl
 from collections.abc import Callable
 
 from django.core.mail import EmailMessage
 from django.core.mail.backends.base import BaseEmailBackend
 
-from jobs.email.backends import SmtpBackend
+from jobs.email.backends import HungUpError, SmtpBackend
 from jobs.email.provider import create_backend
+from jobs.email.smtp_replies import SmtpCommand, asks_to_slow_down, blames_session, find_reply
 from jobs.errors import RejectedError
 
 EMAILS_PER_SESSION = 50  # some providers allow no more
@@ -33,10 +34,26 @@ class SmtpSession:
             try:
                 return self._send_and_count(email)
             except (OSError, RejectedError) as error:
-                if self._backend.has_written_email or not self._has_ended(error):
+                if self._backend.has_written_email or self.survives(error):
                     raise
         self.close()
         return self._send_and_count(email)
+
+    def survives(self, error: BaseException) -> bool:
+        """Returns whether only the recipient was refused. smtplib has then reset the session for the next email."""
+        reply = find_reply(error)
+        if reply is None or reply.command is not SmtpCommand.RCPT:
+            return False
+        return self._backend.is_connected() and not blames_session(reply)
+
+    def is_server_busy(self, error: BaseException) -> bool:
+        """Returns whether the server has not taken the email, and may take it over fewer connections."""
+        if reply := find_reply(error):
+            return asks_to_slow_down(reply)
+        if isinstance(error, ssl.SSLCertVerificationError):
+            return False
+        # Some servers hang up on a connection too many. Exim refuses it before TLS begins, even on port 465.
+        return isinstance(error, HungUpError | ConnectionResetError | ssl.SSLError)
 
     def close(self) -> None:
         self._sent = 0
@@ -51,10 +68,6 @@ class SmtpSession:
             return EMAILS_PER_EXIM_SESSION
         return EMAILS_PER_SESSION
 
-    def _has_ended(self, error: Exception) -> bool:
-        """Returns whether the server has hung up, or takes no further email in this session."""
-        return isinstance(error, smtplib.SMTPSenderRefused) or not self._backend.is_connected()
-
 
 class OpenBackend:
     """Any other backend, such as that of a provider's API, which stays open after its first email."""
@@ -68,6 +81,12 @@ class OpenBackend:
             self._backend.open()
             self._is_open = True
         return self._backend.send_messages([email])
+
+    def survives(self, error: BaseException) -> bool:
+        return False  # a failure can leave it in any state
+
+    def is_server_busy(self, error: BaseException) -> bool:
+        return False  # an API limits requests, and says how long to wait
 
     def close(self) -> None:
         self._backend.close()

@@ -12,7 +12,7 @@ import smtplib
 import ssl
 from typing import Any
 
-from jobs.email.smtp_replies import ADDRESS, ReplyMeaning, SmtpCommand, classify_reply
+from jobs.email.smtp_replies import ADDRESS, ReplyMeaning, SmtpReply, classify_reply, find_reply
 from jobs.errors import AwayError, PermanentError, RefusedError, RejectedError, ThrottledError, TransientError
 
 KEY_REUSED = "invalid_idempotent_request"  # Resend's error for another email under the same idempotency key
@@ -30,9 +30,10 @@ TOO_LARGE = 413
 GATEWAY_LOST_ANSWER = {502, 504}  # the provider’s own servers may have accepted the email behind the gateway
 LONGEST_PAUSE = 5.0  # seconds of Retry-After that are a pause between requests; more is an outage
 LONGEST_QUOTE = 400  # characters
-FEWER_CONNECTIONS = "Set MAIL_AT_ONCE to the provider’s limit, divided by the number of workers."
+FEWER_CONNECTIONS = "If our workers use them all, lower MAIL_AT_ONCE."
 NOT_TLS = (
-    "The mail server does not use TLS from the start on this port. Use STARTTLS, or its port for TLS, usually 465."
+    "The mail server answered without TLS. Use STARTTLS, or its port for TLS, usually 465. If the port is right, the"
+    " server may have too many connections."
 )
 SERVER_LACKS = {
     "STARTTLS extension not supported": (
@@ -90,13 +91,9 @@ def error_from_http(status: int, code: str | None, retry_after: float, text: str
 
 def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:
     """Returns what an SMTP error means. smtp_replies.py reads the server's reply."""
+    if reply := find_reply(error):
+        return _error_from_reply(reply)
     match error:
-        case smtplib.SMTPRecipientsRefused(recipients=recipients) if recipients:
-            return _error_from_reply(SmtpCommand.RCPT, *max(recipients.values()))
-        case smtplib.SMTPDataError(smtp_code=code, smtp_error=text):
-            return _error_from_reply(SmtpCommand.DATA, code, text)
-        case smtplib.SMTPResponseException(smtp_code=code, smtp_error=text):
-            return _error_from_reply(SmtpCommand.SESSION, code, text)
         case smtplib.SMTPException() if lack := _describe_lack(error):
             return AwayError(lack)
         case ssl.SSLError(reason="WRONG_VERSION_NUMBER" | "RECORD_LAYER_FAILURE"):  # by OpenSSL's version
@@ -110,14 +107,13 @@ def _describe_lack(error: smtplib.SMTPException) -> str:
     return next((sentence for words, sentence in SERVER_LACKS.items() if words in str(error)), "")
 
 
-def _error_from_reply(command: SmtpCommand, code: int, reply: bytes | str) -> Exception:
-    text = reply.decode(errors="replace") if isinstance(reply, bytes) else reply
-    answer = f"it answered {quote(code, text)}."
-    match classify_reply(command, code, text):
+def _error_from_reply(reply: SmtpReply) -> Exception:
+    answer = f"it answered {quote(reply.code, reply.text)}."
+    match classify_reply(reply.command, reply.code, reply.text):
         case ReplyMeaning.OUTAGE:
             return AwayError(f"The email provider is unavailable: {answer}")
         case ReplyMeaning.TOO_MANY_CONNECTIONS:
-            return AwayError(f"The email provider allows fewer connections: {answer} {FEWER_CONNECTIONS}")
+            return AwayError(f"The email provider allows no further connection: {answer} {FEWER_CONNECTIONS}")
         case ReplyMeaning.ABOUT_US:
             return SenderRejectedError(f"The email provider does not accept emails from us: {answer}")
         case ReplyMeaning.NO_MAILBOX:
@@ -127,7 +123,7 @@ def _error_from_reply(command: SmtpCommand, code: int, reply: bytes | str) -> Ex
         case ReplyMeaning.EMAIL_REFUSED:
             return PermanentError(f"The email provider refused the email: {answer}")
         case ReplyMeaning.UNCLEAR:
-            kind = UnclearRefusalError if code >= 500 else RejectedError
+            kind = UnclearRefusalError if reply.code >= 500 else RejectedError
             return kind(f"The email provider refused the email: {answer}")
 
 

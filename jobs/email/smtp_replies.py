@@ -8,6 +8,8 @@ only this email waits.
 from __future__ import annotations
 
 import re
+import smtplib
+from dataclasses import dataclass
 from enum import Enum, auto
 
 
@@ -15,6 +17,13 @@ class SmtpCommand(Enum):
     SESSION = auto()  # the greeting, EHLO, STARTTLS, AUTH and MAIL FROM: the server does not know the recipient yet
     RCPT = auto()
     DATA = auto()
+
+
+@dataclass(frozen=True)
+class SmtpReply:
+    command: SmtpCommand
+    code: int
+    text: str
 
 
 class ReplyMeaning(Enum):
@@ -65,6 +74,41 @@ TOO_MANY_CONNECTIONS = _any_of(
     r"(?:connections?|sender thread) limit (?:exceeded|reached)",
 )
 GREYLISTED = _any_of(r"gr[ae]y ?list")
+LIMIT = _any_of(r"limit|quota|exceed|reached|too many|\bmax|\b(?:only|more than) \d")
+PERIOD = _any_of(r"\b(?:minutes?|hours?|hourly|hrs?|\d+ ?h|day|daily|today|week|weekly|month|monthly)\b")
+OUTGOING = _any_of(r"\b(?:outgoing|outbound|send|sending) (?:e?mails? |messages? )?(?:limit|quota)")
+# 5.3 is “too many recipients”. Our emails have one, so the server counts those of the whole session.
+FULL_SESSION = _any_of(r"^\s*#?[45]\.5\.3\b", r"\b(?:per|this|one|single|same) (?:smtp )?(?:session|connection)\b")
+
+
+def find_reply(error: BaseException) -> SmtpReply | None:
+    """Returns the server's reply in an error of smtplib, if it has one."""
+    match error:
+        case smtplib.SMTPRecipientsRefused(recipients=recipients) if recipients:
+            return _decode(SmtpCommand.RCPT, *max(recipients.values()))
+        case smtplib.SMTPDataError(smtp_code=code, smtp_error=text):
+            return _decode(SmtpCommand.DATA, code, text)
+        case smtplib.SMTPResponseException(smtp_code=code, smtp_error=text):
+            return _decode(SmtpCommand.SESSION, code, text)
+        case _:
+            return None
+
+
+def _decode(command: SmtpCommand, code: int, text: bytes | str) -> SmtpReply:
+    if isinstance(text, bytes):
+        text = text.decode(errors="replace")
+    return SmtpReply(command, code, text)
+
+
+def asks_to_slow_down(reply: SmtpReply) -> bool:
+    """Returns whether a reply says “later”, and is not only about this email."""
+    meaning = classify_reply(reply.command, reply.code, reply.text)
+    return 400 <= reply.code < 500 and meaning in {ReplyMeaning.OUTAGE, ReplyMeaning.TOO_MANY_CONNECTIONS}
+
+
+def blames_session(reply: SmtpReply) -> bool:
+    """Returns whether a reply says that this session takes no further email."""
+    return bool(FULL_SESSION.search(reply.text.lower()))
 
 
 def classify_reply(command: SmtpCommand, code: int, text: str) -> ReplyMeaning:
@@ -80,7 +124,7 @@ def classify_reply(command: SmtpCommand, code: int, text: str) -> ReplyMeaning:
         return ReplyMeaning.OUTAGE
     if code < 500:
         return _classify_temporary(command, code, status, words)
-    if ABOUT_US.search(words):
+    if ABOUT_US.search(words) or _names_quota(words):
         return ReplyMeaning.ABOUT_US
     if status in BAD_ADDRESS or (command is SmtpCommand.RCPT and _names_no_mailbox(status, words)):
         return ReplyMeaning.NO_MAILBOX
@@ -98,6 +142,13 @@ def _classify_temporary(command: SmtpCommand, code: int, status: str, words: str
     if ABOUT_US.search(words) or status.startswith("3."):
         return ReplyMeaning.ABOUT_US
     return ReplyMeaning.MAILBOX_BUSY if status.startswith(("1.", "2.")) else ReplyMeaning.UNCLEAR
+
+
+def _names_quota(words: str) -> bool:
+    """Returns whether we have used up a quota. That ends by itself, although many servers report it as permanent."""
+    if OUTGOING.search(words):
+        return True
+    return bool(LIMIT.search(words) and PERIOD.search(words))
 
 
 def _names_no_mailbox(status: str, words: str) -> bool:

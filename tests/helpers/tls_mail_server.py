@@ -28,6 +28,7 @@ class TlsMailServer:
         self.delay = delay
         self.software = "ESMTP"
         self.max_connections = 1_000
+        self.refusal = TOO_MANY_CONNECTIONS  # of any further connection; if empty, the server only hangs up
         self.certificate = issue(folder / "mail-server.pem", "localhost").pem
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.load_cert_chain(self.certificate)
@@ -78,7 +79,8 @@ class _Dialogue(SMTP):
 
     async def push(self, status: Any) -> None:
         if self._is_refused:
-            await super().push(TOO_MANY_CONNECTIONS)
+            if self._server.refusal:
+                await super().push(self._server.refusal)
             self.abort()
             return
         is_last_line = status[3:4] != "-"

@@ -1,20 +1,24 @@
 """Emails share a few sessions with a mail server that wants TLS and a login."""
 
 import asyncio
+import smtplib
+import ssl
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from unittest.mock import Mock
 
 import pytest
+from aiosmtpd.smtp import SMTP
 
-from jobs.email import kept_connections, pool
+from jobs.email import connection_limit, kept_connections, pool
 from jobs.email.transport import send_email
-from jobs.errors import AwayError, RefusedError, UnknownOutcomeError
+from jobs.errors import AwayError, RefusedError, RejectedError, UnknownOutcomeError
 from jobs.lib.effect_slots import current_effect
 from tests.helpers.jobs.email.provider import mail
 from tests.helpers.mailers import use_email_url
 from tests.helpers.time_limits import WAIT_TIMEOUT
-from tests.helpers.tls_mail_server import tls_mail_server
+from tests.helpers.tls_mail_server import TOO_MANY_CONNECTIONS, tls_mail_server
 from tests.helpers.waiting import wait_until
 
 HANG_UP, WAIT = "hang up", "wait"
@@ -63,6 +67,7 @@ def server(tmp_path, replies, settings, monkeypatch):
     with tls_mail_server(tmp_path, replies) as server:
         monkeypatch.setenv("SSL_CERT_FILE", str(server.certificate))
         monkeypatch.setattr(pool, "IDLE_SECONDS", WAIT_TIMEOUT)
+        monkeypatch.setattr(connection_limit, "PAUSE_SECONDS", 0.0)
         use_email_url(settings, server.url)
         yield server
 
@@ -101,11 +106,32 @@ def test_a_session_that_the_server_has_dropped_is_no_failure(server, replies, la
 
 @pytest.mark.parametrize(
     ("command", "reply"),
-    [("MAIL", "452 4.5.3 Too many messages in this session"), ("RCPT", "421 4.3.2 Shutting down"), ("RCPT", HANG_UP)],
+    [
+        ("MAIL", "452 4.5.3 Too many messages in this session"),
+        ("RCPT", "452 4.5.3 Too many recipients"),
+        ("RCPT", "451 Too many recipients for this connection"),
+        ("RCPT", "421 4.3.2 Shutting down"),
+        ("RCPT", HANG_UP),
+    ],
 )
 def test_a_session_that_ends_before_the_email_is_no_failure(server, replies, command, reply):
     send("ann")
     replies.once[command] = reply
+    send("ben")
+    assert (replies.received, server.logins) == (["ann", "ben"], 2)
+
+
+def test_a_session_that_is_full_at_data_is_no_failure(server, replies, monkeypatch):
+    receive, used = SMTP.smtp_DATA, set()
+
+    async def receive_one(dialogue, argument):
+        if dialogue in used:
+            return await dialogue.push("452 4.4.5 Maximum number of messages per session exceeded.")
+        used.add(dialogue)
+        return await receive(dialogue, argument)
+
+    monkeypatch.setattr(SMTP, "smtp_DATA", receive_one)
+    send("ann")
     send("ben")
     assert (replies.received, server.logins) == (["ann", "ben"], 2)
 
@@ -134,6 +160,23 @@ def test_a_refused_recipient_does_not_harm_the_next_email(server, replies, setti
         send("nobody")
     send("ben")
     assert (replies.received, server.most_connections) == (["ann", "ben"], 1)
+
+
+def test_a_postponed_recipient_costs_no_login(server, replies):
+    for name in ("ann", "ben", "cat"):
+        replies.once["RCPT"] = "450 4.7.1 Error: too many recipients from 127.0.0.1"
+        with pytest.raises(RejectedError):
+            send("postponed")
+        send(name)
+    assert (replies.received, server.logins) == (["ann", "ben", "cat"], 1)
+
+
+def test_a_quota_makes_an_email_wait_although_others_get_through(server, replies):
+    for _ in range(2):
+        replies.once["DATA"] = "554 5.7.1 Data command rejected: limit of 400 rcpts per 24 hours reached"
+        with pytest.raises(RejectedError):
+            send("ann")
+        send("ben")
 
 
 @pytest.mark.parametrize(
@@ -202,6 +245,86 @@ def test_only_an_overdue_reply_makes_room_for_another_connection(server, replies
         replies.may_answer.set()
         assert overdue.result() is True
     assert (released, len(server.connections)) == (["ben"], 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("refusal", [TOO_MANY_CONNECTIONS, ""])
+def test_a_server_that_allows_few_connections_gets_all_emails_and_later_all_connections(
+    server, replies, monkeypatch, refusal
+):
+    monkeypatch.setattr(connection_limit, "EMAILS_PER_STEP", 2)
+    server.max_connections, server.refusal, server.delay = 3, refusal, 0.002
+    with ThreadPoolExecutor(12) as threads:
+        assert all(threads.map(send, range(24)))
+        assert sorted(map(int, replies.received)) == list(range(24))
+        server.max_connections = 100
+        wait_until(lambda: all(threads.map(send, range(24))) and server.most_connections >= 8)
+    assert server.most_connections == 8
+
+
+@pytest.mark.parametrize("reply", ["432 4.3.2 Concurrent connections limit exceeded", "454 Throttling failure"])
+def test_an_email_that_a_busy_server_refuses_keeps_its_turn_for_another_connection(server, replies, settings, reply):
+    replies.once["DATA"] = WAIT
+    with ThreadPoolExecutor(3) as threads:
+        sent = [threads.submit(send, "ann")]
+        wait_until(lambda: replies.received)
+        replies.once["DATA"] = reply
+        settings.MAIL_AT_ONCE = 1  # holds both back, so that cat is waiting when ben is refused
+        sent.append(threads.submit(send, "ben"))
+        wait_until(lambda: len(pool._pool._waiting) == 1)
+        sent.append(threads.submit(send, "cat"))
+        wait_until(lambda: len(pool._pool._waiting) == 2)
+        with pool._pool._changed:
+            settings.MAIL_AT_ONCE = 2
+            pool._pool._changed.notify_all()
+        wait_until(lambda: server.quits == 1 and len(pool._pool._waiting) == 2)
+        replies.may_answer.set()
+    assert all(each.result() for each in sent)
+    assert (replies.received, server.logins) == (["ann", "ben", "ben", "cat"], 2)
+
+
+def test_after_a_refusal_of_its_only_connection_the_pool_pauses(server, monkeypatch):
+    monkeypatch.setattr(connection_limit, "PAUSE_SECONDS", WAIT_TIMEOUT)
+    server.max_connections = 0
+    with pytest.raises(AwayError):
+        send("ann")
+    server.max_connections = 1
+    with ThreadPoolExecutor(1) as thread:
+        paused = thread.submit(send, "ben")
+        wait_until(lambda: pool._pool._waiting or paused.done())
+        with pool._pool._changed:
+            assert not paused.done()
+            pool._pool._limit = connection_limit.ConnectionLimit()
+            pool._pool._changed.notify_all()
+    assert paused.result() is True
+
+
+def test_a_server_that_refuses_all_connections_fails_each_email(server):
+    server.max_connections = 0
+    with ThreadPoolExecutor(8) as threads:
+        errors = [each.exception() for each in [threads.submit(send, number) for number in range(8)]]
+    assert [(type(error), error.whole) for error in errors] == [(AwayError, True)] * 8
+
+
+@pytest.mark.parametrize(
+    ("error", "is_busy"),
+    [
+        (ssl.SSLError("WRONG_VERSION_NUMBER"), True),
+        (ConnectionResetError(), True),
+        (smtplib.SMTPConnectError(421, b"Not now"), True),
+        (smtplib.SMTPRecipientsRefused({"a": (421, b"Too many connections from your host")}), True),
+        (smtplib.SMTPRecipientsRefused({"a": (450, b"4.2.0 Greylisted")}), False),
+        (smtplib.SMTPDataError(451, b"4.7.1 Try again later"), False),
+        (smtplib.SMTPAuthenticationError(535, b"Wrong password"), False),
+        (ssl.SSLCertVerificationError(), False),
+        (ConnectionRefusedError(), False),
+        (TimeoutError(), False),
+        (UnknownOutcomeError("No answer"), False),
+    ],
+)
+def test_only_a_failure_that_fewer_connections_may_avoid_slows_the_pool(error, is_busy):
+    session = kept_connections.SmtpSession(Mock())
+    assert session.is_server_busy(error) is is_busy
 
 
 def test_a_connection_too_many_is_an_outage_that_names_the_setting(server):

@@ -96,9 +96,27 @@ OTHERS = [
     (RCPT, "550 5.1.1 <sender@relay.example>: User unknown", NO_MAILBOX),
     (RCPT, '550 <"no such user"@b.example> refused', UNCLEAR),
 ]
+# Quotas, also with the status of a wrong address or a large email, and replies that only resemble one.
+QUOTAS = [
+    (DATA, "554 5.7.1 <DATA>: Data command rejected: limit of 400 rcpts per 24 hours reached", ABOUT_US),
+    (DATA, "554 5.7.1 <DATA>: Data command rejected: only 10 messages per day", ABOUT_US),
+    (DATA, "550 exceeded hour limit", ABOUT_US),
+    (RCPT, "550 User has exceeded outgoing email quota", ABOUT_US),
+    (RCPT, "550 Domain c.example has exceeded the max emails per hour (200/200)", ABOUT_US),
+    (RCPT, "550 5.1.1 Recipient rejected: you may write to at most 100 addresses, the limit for 24h", ABOUT_US),
+    (RCPT, "550 Invalid recipient: no more than 500 a day", ABOUT_US),
+    (RCPT, "552 5.2.2 Monthly quota used up", ABOUT_US),
+    (RCPT, "550 5.1.1 User unknown. Have a nice day", NO_MAILBOX),
+    (RCPT, "550 5.2.1 Mailbox disabled: it has reached 90 days without use", NO_MAILBOX),
+    (RCPT, "550 5.1.1 <daily.limit@b.example>: User unknown", NO_MAILBOX),
+    (DATA, "552 5.3.4 Message size exceeds fixed limit", REFUSED),
+    (DATA, "552 5.3.4 Message exceeds the outgoing size limit", REFUSED),
+    (RCPT, "550 Not today", UNCLEAR),
+]
+REPLIES = [*POSTFIX, *EXIM, *GMAIL, *MICROSOFT, *SES, *OTHERS, *QUOTAS]
 
 
-@pytest.mark.parametrize(("command", "reply", "meaning"), [*POSTFIX, *EXIM, *GMAIL, *MICROSOFT, *SES, *OTHERS])
+@pytest.mark.parametrize(("command", "reply", "meaning"), REPLIES)
 def test_a_reply_is_read_by_its_command_its_status_and_its_words(
     command: SmtpCommand, reply: str, meaning: ReplyMeaning
 ) -> None:

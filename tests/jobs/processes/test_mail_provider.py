@@ -81,6 +81,19 @@ def test_all_kinds_of_email_together_keep_to_the_allowed_connections(processes: 
     assert not Breaker.objects.exists()
 
 
+@pytest.mark.expensive
+def test_a_server_that_allows_three_connections_opens_no_breaker(processes: Processes, tmp_path: Path) -> None:
+    mails_to_send(16)
+    drain(["alert-matching"])
+    waiting = Delivery.objects.filter(subscription__name="notification-delivery")
+    with tls_mail_server(tmp_path, Sink(), delay=0.01) as server:
+        server.max_connections = 3
+        worker = processes.worker("notification-delivery", EMAIL_URL=server.url, SSL_CERT_FILE=str(server.certificate))
+        wait_until(lambda: not waiting.exists(), what="all are sent")
+    assert processes.log(worker).count("email.sent") == 16
+    assert not Breaker.objects.exists()
+
+
 @pytest.mark.soak
 def test_a_worker_killed_between_the_providers_yes_and_its_commit_sends_no_mail_twice(
     processes: Processes, provider: Callable[..., EmailApiServer], tmp_path: Path

@@ -12,7 +12,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Suppression
-from jobs.email import transport
+from jobs.email import connection_limit, transport
 from jobs.incidents import monitor
 from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
@@ -60,6 +60,7 @@ def server(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[MailServe
     use_email_url(settings, f"smtp://127.0.0.1:{port}")
     settings.WORKER_POLL_INTERVAL = timedelta(milliseconds=1)  # consumers read the breaker at every poll
     monkeypatch.setattr(external_consumer, "BREAKER_POLL_SECONDS", 0.001)
+    monkeypatch.setattr(connection_limit, "PAUSE_SECONDS", 0.0)
     monkeypatch.setattr(transport, "_rejections", transport._Rejections())
     yield handler
     controller.stop()
