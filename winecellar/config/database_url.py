@@ -8,6 +8,7 @@ postgres://user@/winecellar?host=%2Fsocket1,%2Fsocket2     the same with sockets
 from __future__ import annotations
 
 import re
+import string
 from typing import Any
 from urllib.parse import quote, unquote
 
@@ -22,6 +23,7 @@ SSL_MODES = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"
 PATH_OPTIONS = {"host", "passfile", "sslcert", "sslcrl", "sslcrldir", "sslkey", "sslrootcert"}
 OPTION = re.compile(r"[?&][A-Za-z_]{4,}=[^&#]*")
 ADVISED_ESCAPE = re.compile(r"%(?:2F|3F|23|25|2C)", re.IGNORECASE)
+PLAIN_IN_LOGIN = string.punctuation.replace("[", "").replace("]", "")
 LEFT_UNESCAPED = re.compile(r"#|%(?![0-9A-F]{2})", re.IGNORECASE)
 
 
@@ -72,17 +74,19 @@ def _split_after_server(url: str) -> tuple[str, str]:
 
 
 def _complete_escapes(url: str) -> str:
-    """Rewrites a URL that is escaped as we advise, so that django-environ decodes it.
+    """Rewrites a URL that follows our advice, so that django-environ decodes it.
 
     That decodes nothing if the login has a bracket or a #, or if the path is missing. Any other URL stays as it is, so
     a password such as “a#b%23” can still be written without escapes.
     """
     server, rest = _split_after_server(url)
     login, at_sign, hosts = server.rpartition("@")
-    if LEFT_UNESCAPED.search(login) or not ADVISED_ESCAPE.search(url):
+    has_our_escapes = ADVISED_ESCAPE.search(url) and not LEFT_UNESCAPED.search(login)
+    needs_no_escapes = not re.search("[%#]", url) and "+" not in rest  # decoding would turn a + into a space
+    if not (has_our_escapes or needs_no_escapes):
         return url
     scheme = url.partition("://")[0]
-    escaped = quote(login, safe="%:@", errors="surrogateescape")
+    escaped = quote(login, safe=PLAIN_IN_LOGIN, errors="surrogateescape")
     return f"{scheme}://{escaped}{at_sign}{hosts}/{rest.removeprefix('/')}"
 
 

@@ -71,10 +71,14 @@ def test_a_database_password_that_is_plainly_not_escaped_is_read_as_written(pass
 
 
 @pytest.mark.parametrize(("written", "meant"), [("a[b]%23c", "a[b]#c"), ("a[b]c", "a[b]c")])
-@pytest.mark.parametrize("rest", ["/cellar?host=%2Fsockets", "%2Fsockets/cellar", "db.example?service=cellar"])
+@pytest.mark.parametrize("rest", ["/db?host=%2Fsockets", "%2Fsockets/db", "[::1]:5432/db", "db.example?service=db"])
 def test_a_database_password_changes_no_other_part_of_its_url(written, meant, rest):
     expected = database_url.read(f"postgres://me:plain@{rest}") | {"PASSWORD": meant}
     assert database_url.read(f"postgres://me:{written}@{rest}") == expected
+
+
+def test_a_plus_in_the_name_of_a_database_stays_beside_a_password_with_brackets():
+    assert database_url.read("postgres://me:a[b]c@db.example/red+white")["NAME"] == "red+white"
 
 
 def test_only_a_database_can_have_a_password_that_is_not_ascii():
