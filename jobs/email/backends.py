@@ -22,6 +22,7 @@ from urllib3.exceptions import MaxRetryError
 
 from jobs.conf import settings
 from jobs.email.greeting import GreetingBackend
+from jobs.email.provider_errors import ServerFullError
 from jobs.errors import AwayError, RejectedError, UnknownOutcomeError
 from jobs.lib.deadline import Deadline
 from jobs.lib.effect_slots import slot_releaser
@@ -101,10 +102,6 @@ def never_connected(error: BaseException | None) -> bool:
 
 LOWEST_REPLY_CODE = 200
 END_OF_EMAIL = b"\r\n.\r\n"
-
-
-class HungUpError(AwayError):
-    """The server has ended a new connection instead of greeting us."""
 
 
 class _TrialEndedError(Exception):
@@ -235,7 +232,7 @@ class SmtpBackend(GreetingBackend):
             if self._awaits_greeting and not self.use_ssl:
                 if _is_timeout(error):
                     raise AwayError(NO_GREETING) from error
-                raise HungUpError(HUNG_UP) from error
+                raise ServerFullError(HUNG_UP) from error
             if self._awaits_final_reply:
                 raise UnknownOutcomeError(LOST_ANSWER) from error
             if self._awaits_recipient_reply:  # servers look up the recipient's domain then, which may be the slow one

@@ -8,8 +8,9 @@ from collections.abc import Callable
 from django.core.mail import EmailMessage
 from django.core.mail.backends.base import BaseEmailBackend
 
-from jobs.email.backends import HungUpError, SmtpBackend
+from jobs.email.backends import SmtpBackend
 from jobs.email.provider import create_backend
+from jobs.email.provider_errors import ServerFullError
 from jobs.email.smtp_replies import SmtpCommand, asks_to_slow_down, blames_session, find_reply
 from jobs.errors import RejectedError
 
@@ -53,7 +54,7 @@ class SmtpSession:
         if isinstance(error, ssl.SSLCertVerificationError):
             return False
         # Some servers hang up on a connection too many. Exim refuses it before TLS begins, even on port 465.
-        return isinstance(error, HungUpError | ConnectionResetError | ssl.SSLError)
+        return isinstance(error, ServerFullError | ConnectionResetError | ssl.SSLError)
 
     def close(self) -> None:
         self._sent = 0

@@ -50,6 +50,14 @@ SERVER_LACKS = {
 }
 
 
+class ServerFullError(AwayError, ThrottledError):
+    """The mail server seems to have no room for another connection.
+
+    The circuit breaker counts it as a failure. But the email comes back after a short pause instead of a backoff, since
+    another worker may have the connections.
+    """
+
+
 class SenderRejectedError(RejectedError):
     """The reply is about our sender, host or account.
 
@@ -97,7 +105,7 @@ def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:
         case smtplib.SMTPException() if lack := _describe_lack(error):
             return AwayError(lack)
         case ssl.SSLError(reason="WRONG_VERSION_NUMBER" | "RECORD_LAYER_FAILURE"):  # by OpenSSL's version
-            return AwayError(NOT_TLS)
+            return ServerFullError(NOT_TLS)
         case _:
             return AwayError(f"The email provider cannot be reached ({type(error).__name__}).")
 
@@ -113,7 +121,7 @@ def _error_from_reply(reply: SmtpReply) -> Exception:
         case ReplyMeaning.OUTAGE:
             return AwayError(f"The email provider is unavailable: {answer}")
         case ReplyMeaning.TOO_MANY_CONNECTIONS:
-            return AwayError(f"The email provider allows no further connection: {answer} {FEWER_CONNECTIONS}")
+            return ServerFullError(f"The email provider allows no further connection: {answer} {FEWER_CONNECTIONS}")
         case ReplyMeaning.ABOUT_US:
             return SenderRejectedError(f"The email provider does not accept emails from us: {answer}")
         case ReplyMeaning.NO_MAILBOX:

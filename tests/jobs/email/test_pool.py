@@ -12,6 +12,7 @@ import pytest
 from aiosmtpd.smtp import SMTP
 
 from jobs.email import connection_limit, kept_connections, pool
+from jobs.email.provider_errors import ServerFullError
 from jobs.email.transport import send_email
 from jobs.errors import AwayError, RefusedError, RejectedError, UnknownOutcomeError
 from jobs.lib.effect_slots import current_effect
@@ -303,7 +304,7 @@ def test_a_server_that_refuses_all_connections_fails_each_email(server):
     server.max_connections = 0
     with ThreadPoolExecutor(8) as threads:
         errors = [each.exception() for each in [threads.submit(send, number) for number in range(8)]]
-    assert [(type(error), error.whole) for error in errors] == [(AwayError, True)] * 8
+    assert [(type(error), error.whole) for error in errors] == [(ServerFullError, True)] * 8
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,7 @@ from jobs.email import connection_limit, transport
 from jobs.incidents import monitor
 from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
+from jobs.worker import retries
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.process.draining import drain
 from tests.helpers.alerts.outage import let_pass
@@ -149,6 +150,15 @@ def test_after_our_own_fault_emails_wait_and_one_alarm_quotes_the_server(
     retry(2)
     assert sorted(server.accepted) == [*READERS, "visitor0"]
     assert (Suppression.objects.count(), DeadLetter.objects.count()) == (0, 0)
+
+
+def test_an_email_that_gets_no_connection_only_pauses_but_counts_for_the_breaker(server: MailServer, monkeypatch: Any) -> None:
+    monkeypatch.setattr(retries, "THROTTLED_SECONDS", 3_600.0)  # longer than any backoff, to tell them apart
+    server.refuse("RCPT", "421 4.7.0 Too many connections")
+    Client().post("/new-password", {"email": person().email})
+    drain()
+    assert Delivery.objects.get().visible_at > timezone.now() + timedelta(minutes=30)
+    assert Breaker.objects.get().failed == 1
 
 
 def test_an_unknown_mailbox_is_suppressed(server: MailServer) -> None:
