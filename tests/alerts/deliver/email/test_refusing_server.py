@@ -152,7 +152,9 @@ def test_after_our_own_fault_emails_wait_and_one_alarm_quotes_the_server(
     assert (Suppression.objects.count(), DeadLetter.objects.count()) == (0, 0)
 
 
-def test_an_email_that_gets_no_connection_only_pauses_but_counts_for_the_breaker(server: MailServer, monkeypatch: Any) -> None:
+def test_an_email_that_gets_no_connection_only_pauses_but_counts_for_the_breaker(
+    server: MailServer, monkeypatch: Any
+) -> None:
     monkeypatch.setattr(retries, "THROTTLED_SECONDS", 3_600.0)  # longer than any backoff, to tell them apart
     server.refuse("RCPT", "421 4.7.0 Too many connections")
     Client().post("/new-password", {"email": person().email})
