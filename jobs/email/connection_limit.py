@@ -13,7 +13,7 @@ EMAILS_PER_STEP = 20  # after this many accepted emails, the server is asked for
 PAUSE_SECONDS = 2.0
 
 
-class ConnectionLimit:
+class AdaptiveLimit:
     """The connections that the server seems to allow. There is no limit until it refuses one."""
 
     def __init__(self) -> None:

@@ -22,7 +22,7 @@ from django.core.signals import setting_changed
 from django.dispatch import receiver
 
 from jobs.conf import settings
-from jobs.email.connection_limit import ConnectionLimit
+from jobs.email.connection_limit import AdaptiveLimit
 from jobs.email.kept_connections import KeptConnection, create_connection
 
 IDLE_SECONDS = 5.0  # short, since a provider counts an idle connection against the limit that all processes share
@@ -35,7 +35,7 @@ class EmailPool:
         self._idle: dict[KeptConnection, float] = {}  # with the time to close each, the earliest first
         self._waiting: deque[threading.Thread] = deque()
         self._closer: threading.Timer | None = None
-        self._limit = ConnectionLimit()
+        self._limit = AdaptiveLimit()
 
     def send(self, email: EmailMessage) -> int:
         """Waits for a connection, and sends an email over it. Returns 1 if the provider has accepted it."""

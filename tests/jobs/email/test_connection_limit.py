@@ -1,7 +1,7 @@
 """The limit of connections falls at once when a mail server refuses one, and rises slowly."""
 
 from jobs.conf import settings
-from jobs.email.connection_limit import EMAILS_PER_STEP, PAUSE_SECONDS, ConnectionLimit
+from jobs.email.connection_limit import EMAILS_PER_STEP, PAUSE_SECONDS, AdaptiveLimit
 from jobs.email.pool import IDLE_SECONDS
 
 
@@ -15,12 +15,12 @@ def accept(limit, emails):
 
 
 def test_only_the_operator_limits_a_server_that_has_refused_nothing():
-    assert allowed(ConnectionLimit()) == 8
-    assert allowed(ConnectionLimit(), at_most=0) == 100
+    assert allowed(AdaptiveLimit()) == 8
+    assert allowed(AdaptiveLimit(), at_most=0) == 100
 
 
 def test_a_refusal_lowers_the_limit_to_the_connections_that_remain_and_never_raises_it():
-    limit = ConnectionLimit()
+    limit = AdaptiveLimit()
     limit.note_refused(remaining=3, now=100)
     assert (allowed(limit), limit.seconds_to_pause(100)) == (3, 0)
     limit.note_refused(remaining=5, now=100)
@@ -28,7 +28,7 @@ def test_a_refusal_lowers_the_limit_to_the_connections_that_remain_and_never_rai
 
 
 def test_accepted_emails_raise_the_limit_step_by_step_up_to_the_operators():
-    limit = ConnectionLimit()
+    limit = AdaptiveLimit()
     limit.note_refused(remaining=3, now=100)
     steps = []
     for _ in range(7):
@@ -38,7 +38,7 @@ def test_accepted_emails_raise_the_limit_step_by_step_up_to_the_operators():
 
 
 def test_emails_before_a_refusal_do_not_count_towards_the_next_step():
-    limit = ConnectionLimit()
+    limit = AdaptiveLimit()
     accept(limit, EMAILS_PER_STEP - 1)
     limit.note_refused(remaining=3, now=100)
     accept(limit, EMAILS_PER_STEP - 1)
@@ -46,7 +46,7 @@ def test_emails_before_a_refusal_do_not_count_towards_the_next_step():
 
 
 def test_if_no_connection_remains_one_is_allowed_after_a_pause():
-    limit = ConnectionLimit()
+    limit = AdaptiveLimit()
     limit.note_refused(remaining=0, now=100)
     assert allowed(limit) == 1
     assert limit.seconds_to_pause(100) == PAUSE_SECONDS

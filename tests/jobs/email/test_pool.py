@@ -295,7 +295,7 @@ def test_after_a_refusal_of_its_only_connection_the_pool_pauses(server, monkeypa
         wait_until(lambda: pool._pool._waiting or paused.done())
         with pool._pool._changed:
             assert not paused.done()
-            pool._pool._limit = connection_limit.ConnectionLimit()
+            pool._pool._limit = connection_limit.AdaptiveLimit()
             pool._pool._changed.notify_all()
     assert paused.result() is True
 
