@@ -22,6 +22,7 @@ from urllib3.exceptions import MaxRetryError
 
 from jobs.conf import settings
 from jobs.email.greeting import GreetingBackend
+from jobs.email.provider_errors import ServerFullError
 from jobs.errors import AwayError, RejectedError, UnknownOutcomeError
 from jobs.lib.deadline import Deadline
 from jobs.lib.effect_slots import slot_releaser
@@ -33,6 +34,10 @@ NO_ANSWER_TO_RECIPIENT = "The email provider did not answer when we named the re
 NO_GREETING = (
     "The email provider cannot be reached: it accepts the connection, but sends no greeting. If its port uses TLS from"
     " the start, as 465 does, choose that instead of STARTTLS."
+)
+HUNG_UP = (
+    "The mail server hangs up without a greeting. It may have too many connections, or use TLS from the start on this"
+    " port."
 )
 
 
@@ -225,9 +230,16 @@ class SmtpBackend(GreetingBackend):
                 return int(super().send_messages(email_messages) or 0)
         except OSError as error:
             if self._awaits_greeting and not self.use_ssl:
-                raise AwayError(NO_GREETING) from error
+                if _is_timeout(error):
+                    raise AwayError(NO_GREETING) from error
+                raise ServerFullError(HUNG_UP) from error
             if self._awaits_final_reply:
                 raise UnknownOutcomeError(LOST_ANSWER) from error
             if self._awaits_recipient_reply:  # servers look up the recipient's domain then, which may be the slow one
                 raise RejectedError(NO_ANSWER_TO_RECIPIENT) from error
             raise
+
+
+def _is_timeout(error: OSError) -> bool:
+    """Returns whether we have stopped waiting. smtplib reports a timeout as a lost connection."""
+    return isinstance(error, TimeoutError) or isinstance(error.__context__, TimeoutError)

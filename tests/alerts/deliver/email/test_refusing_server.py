@@ -12,10 +12,11 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Suppression
-from jobs.email import transport
+from jobs.email import connection_limit, transport
 from jobs.incidents import monitor
 from jobs.metrics import queue_sampler
 from jobs.models import Breaker, DeadLetter, Delivery, Incident
+from jobs.worker import retries
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.process.draining import drain
 from tests.helpers.alerts.outage import let_pass
@@ -60,6 +61,7 @@ def server(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[MailServe
     use_email_url(settings, f"smtp://127.0.0.1:{port}")
     settings.WORKER_POLL_INTERVAL = timedelta(milliseconds=1)  # consumers read the breaker at every poll
     monkeypatch.setattr(external_consumer, "BREAKER_POLL_SECONDS", 0.001)
+    monkeypatch.setattr(connection_limit, "PAUSE_SECONDS", 0.0)
     monkeypatch.setattr(transport, "_rejections", transport._Rejections())
     yield handler
     controller.stop()
@@ -148,6 +150,17 @@ def test_after_our_own_fault_emails_wait_and_one_alarm_quotes_the_server(
     retry(2)
     assert sorted(server.accepted) == [*READERS, "visitor0"]
     assert (Suppression.objects.count(), DeadLetter.objects.count()) == (0, 0)
+
+
+def test_an_email_that_gets_no_connection_only_pauses_but_counts_for_the_breaker(
+    server: MailServer, monkeypatch: Any
+) -> None:
+    monkeypatch.setattr(retries, "THROTTLED_SECONDS", 3_600.0)  # longer than any backoff, to tell them apart
+    server.refuse("RCPT", "421 4.7.0 Too many connections")
+    Client().post("/new-password", {"email": person().email})
+    drain()
+    assert Delivery.objects.get().visible_at > timezone.now() + timedelta(minutes=30)
+    assert Breaker.objects.get().failed == 1
 
 
 def test_an_unknown_mailbox_is_suppressed(server: MailServer) -> None:
