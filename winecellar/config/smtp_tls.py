@@ -33,9 +33,10 @@ def find_wrong_tls() -> tuple[str, str] | None:
 
 
 def _greets(address: tuple[str, int], *, within: float) -> bool:
+    """Returns whether the server welcomes us in plain text. A full Exim refuses in plain text on any port."""
     with socket.create_connection(address, timeout=ANSWER_SECONDS) as connection, suppress(TimeoutError):
         connection.settimeout(within)
-        return connection.recv(1024)[:1].isdigit()
+        return connection.recv(1024).startswith(b"2")
     return False
 
 

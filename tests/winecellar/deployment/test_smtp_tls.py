@@ -18,12 +18,16 @@ from winecellar.config import smtp_tls
 from winecellar.deployment.doctor.services import check_email
 
 pytestmark = pytest.mark.slow
-FROM_THE_START, STARTTLS = "from the start", "STARTTLS"
+FROM_THE_START, STARTTLS, FULL = "from the start", "STARTTLS", "full"
 
 
 def answer(connection, context, kind):
     """Greets a client, and encrypts the connection as a mail server of this kind does."""
     with suppress(OSError), ExitStack() as sockets:
+        if kind == FULL:
+            connection.sendall(b"421 Too many concurrent SMTP connections\r\n")
+            connection.recv(4096)
+            return
         if kind == FROM_THE_START:
             connection = sockets.enter_context(context.wrap_socket(connection, server_side=True))
         connection.sendall(b"220 localhost\r\n")
@@ -78,6 +82,11 @@ def test_the_doctor_gives_the_right_url(connect, wrong, kind, right):
 def test_the_right_kind_works(connect, scheme, kind):
     connect(scheme, kind)
     assert [finding.level for finding in check_email()] == ["ok"]
+
+
+def test_a_server_that_is_full_gets_no_verdict(connect):
+    connect("smtp+ssl://", FULL)
+    assert smtp_tls.find_wrong_tls() is None
 
 
 def test_sending_names_a_server_that_needs_starttls(connect):
