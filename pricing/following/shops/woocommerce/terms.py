@@ -14,11 +14,13 @@ from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, area_o
 from pricing.following.product_pages.shown import AmountKind
 from pricing.following.product_pages.shown_terms import read_price_terms
 from pricing.following.shops.product_lines import get_text
-from pricing.money.tax_rates import MAX_TAX_FACTOR
+from pricing.money.tax_rates import MAX_TAX_FACTOR, round_to_cent
 from pricing.names.listed import read_listing, strip_html
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 
 _PRICE = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,4})?")
+# A shop may display four decimals or more. The reader of pages would take only the whole number.
+_LONG_FRACTION = re.compile(r"(?<![0-9])([0-9]{1,12})([.,])([0-9]{4,})")
 _QUANTITY = re.compile(r"([0-9]{1,3})(?:\.0*)?")
 
 
@@ -48,12 +50,17 @@ def read_displayed_price(entered: Decimal, currency: str, price_html: str) -> tu
 
     The amount is the first current one that tax alone can set apart from the entered price.
     """
-    area = area_of(price_html)
+    area = area_of(_LONG_FRACTION.sub(_round_fraction, price_html[:MAX_HTML_LENGTH]))
     for shown in area.amounts:
         is_price = shown.kind is AmountKind.PRICE and (currency in shown.currencies or not shown.currencies)
         if is_price and entered / MAX_TAX_FACTOR <= shown.amount <= entered * MAX_TAX_FACTOR:
             return read_price_terms(shown.amount, area) or (shown.amount, NO_TERMS)
     return entered, NO_TERMS
+
+
+def _round_fraction(number: re.Match[str]) -> str:
+    whole, point, fraction = number.groups()
+    return str(round_to_cent(Decimal(f"{whole}.{fraction}"))).replace(".", point)
 
 
 def _read_minimum(add_to_cart: Any) -> int:
