@@ -1,4 +1,4 @@
-"""Has the list of a followed WooCommerce shop read ahead of its time, when a webhook or an export leaves a doubt.
+"""Queues an early check of a followed WooCommerce shop, when a webhook or an export leaves a doubt.
 
 All doubts that arise before a check begins share that check.
 """

@@ -71,7 +71,7 @@ def load_evidence(merchant: Merchant, *, needs_counts: bool = True) -> ShopEvide
 
 
 def ask_list(merchant: Merchant, settled: SettledPrices, listings: Mapping[str, Listing], *, now: datetime) -> None:
-    """Has the shop's list read for the doubted prices. Their listings remember them, to be paired with its answer.
+    """Asks for the shop's list for the doubted prices. Their listings remember them, to be paired with its answer.
 
     Call it after the other prices are recorded, since the shop's row is locked after wines.
     """
