@@ -26,6 +26,7 @@ SMALL, LARGE = 160, 640  # the height, and the greatest width: 80 and 320 on pag
 WORKING_SIZE = 4 * LARGE  # for a bottle that is a quarter as high as its picture
 COLOUR_TOLERANCE = 12  # of 255: how far compression changes a plain background
 MARGIN = 0.02  # of the height that remains around the bottle
+_PRELOAD = "pricing.pictures.preload"
 # One picture at a time in each process, so that the limit on memory holds for all its threads together.
 _lock = threading.Lock()
 
@@ -50,7 +51,7 @@ def convert_capped(data: bytes) -> ConvertedPicture:
     """Converts in a child process with limited memory and time. Raises UnusablePictureError."""
     try:
         with _lock:
-            return run_capped(convert, data, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
+            return run_capped(convert, data, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES, preload=_PRELOAD)
     except CapExceededError as error:
         raise UnusablePictureError("the picture takes too much memory or time to read") from error
 

@@ -36,7 +36,9 @@ class PageLink(NamedTuple):
 def read_links(body: bytes, *, content_type: str, url: str) -> list[PageLink]:
     """Parses the page with the limits of `read_product`. Raises PageTooComplexError."""
     try:
-        return run_capped(extract_links, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
+        return run_capped(
+            extract_links, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES, preload=__name__
+        )
     except (CapExceededError, SelectolaxError) as error:
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
 

@@ -54,7 +54,9 @@ def read_product(body: bytes, *, content_type: str, url: str, may_read_text: boo
     """
     try:
         extract = partial(extract_product, may_read_text=may_read_text)
-        return run_capped(extract, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
+        return run_capped(
+            extract, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES, preload=__name__
+        )
     except CapExceededError as error:
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
 
