@@ -202,8 +202,8 @@ def _serve(module: str) -> None:
             _run_fork(limits.decode(), streams)
         for file in (*streams, held_by_fork):
             os.close(file)
-        readable, _, _ = select.select([caller, has_ended], [], [])
-        if caller in readable:  # it sends nothing during a call, so it has gone
+        readable, _, _ = select.select([caller.fileno(), has_ended], [], [])
+        if caller.fileno() in readable:  # it sends nothing during a call, so it has gone
             os.kill(pid, signal.SIGKILL)
             os.waitpid(pid, 0)
             return
