@@ -188,7 +188,7 @@ class _ForkServer:
 
 
 def _serve(module: str) -> None:
-    """Is the fork server: forks for each request and reports the exit status, until the caller's socket closes."""
+    """Runs the fork server, which forks for each request and reports the exit status until the caller has gone."""
     importlib.import_module(module)
     gc.freeze()  # or each fork's garbage collector would copy the memory that they share
     caller = socket.socket(fileno=sys.stdin.fileno())
