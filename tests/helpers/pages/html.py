@@ -3,7 +3,7 @@
 import re
 from html.parser import HTMLParser
 
-SCRIPTS = ["/static/timezone.js", "/static/prices.js", "/static/suggestions.js", "/static/camera.js"]  # of every page
+SCRIPTS = [f"/static/{name}.js" for name in ("timezone", "prices", "forms", "suggestions", "camera")]  # of every page
 VOID = {"meta", "link", "input", "br", "hr", "img", "source", "wbr", "col"}
 INLINE = {"a", "span", "strong", "small", "time", "b", "em"}
 BLOCKS = "d[dlt]|div|form|h[1-4]|li|[ou]l|p|section|table|tbody|t[dhr]"

@@ -1,0 +1,41 @@
+"use strict";
+// Sends each POST form once, also after a double click. No button is disabled, since its value would not be sent.
+(() => {
+  // Nothing tells a page that the answer was a download, so a form only waits this long for the next page.
+  const LONGEST_WAIT = 10000; // milliseconds
+  const requests = new Map(); // the last one of each form
+  const isPost = (form) => form?.getAttribute("method")?.toLowerCase() === "post";
+  const isUnderWay = (request) => request && !request.isStopped && performance.now() - request.sentAt < LONGEST_WAIT;
+
+  const startRequest = () => {
+    const request = { sentAt: performance.now(), isStopped: false };
+    const watch = ({ signal }) => signal.addEventListener("abort", () => (request.isStopped = true));
+    window.navigation?.addEventListener("navigate", watch, { once: true }); // older browsers lack it
+    return request;
+  };
+
+  // On the window, so that the form's own listeners have had their chance to cancel it.
+  addEventListener("submit", (event) => {
+    const form = event.target;
+    if (event.defaultPrevented || !isPost(form)) return;
+    if (isUnderWay(requests.get(form))) {
+      event.preventDefault();
+    } else {
+      requests.set(form, startRequest());
+    }
+  });
+
+  // After a quick answer, the second click lands on the next page, which may have a button in the same place.
+  let hasSeenClick = false;
+  addEventListener("click", (event) => {
+    const button = event.target.closest("button, input[type=submit]");
+    const beganOnLastPage = event.detail > 1 && !hasSeenClick;
+    if (beganOnLastPage && isPost(button?.form)) event.preventDefault();
+    hasSeenClick = true;
+  });
+
+  // Back can return to the page as it was left.
+  addEventListener("pageshow", (event) => {
+    if (event.persisted) requests.clear();
+  });
+})();
