@@ -516,6 +516,7 @@ MIDDLEWARE = [
     "winecellar.accounts.middleware.ErasedMeanwhileMiddleware",
     "winecellar.web.reader.ReaderMiddleware",
     "django.contrib.messages.middleware.MessageMiddleware",
+    "winecellar.accounts.signed_out_forms.SignedOutFormMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "allauth.account.middleware.AccountMiddleware",
     "winecellar.replicas.middleware.SeeYourOwnWriteMiddleware",

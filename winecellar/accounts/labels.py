@@ -39,6 +39,7 @@ SECOND_FACTOR_ERRORS = {
 LINK_SENT = "We sent a link to {email}. Click it to confirm the address."
 LINK_SENT_BEFORE = "We just sent a link to {email}. Check your spam folder, or try again in a few minutes."
 LINK_NOT_SENT = "This site can’t send emails yet. Ask the person who runs it for the link that confirms {email}."
+SIGNED_OUT_NOTHING_SAVED = "Nothing was saved, because you are no longer signed in. Sign in and try again."
 SIGN_IN_TO_CHANGE_ADDRESS = "Sign in to confirm your new email address."
 SIGN_UP_CLOSED = "This site isn’t accepting new accounts."
 ADMIN_NEEDS_A_SECOND_FACTOR = "Set up two-step sign-in to open the pages for operators."

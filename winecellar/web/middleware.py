@@ -166,6 +166,8 @@ def _check_size(request: HttpRequest, name: str) -> HttpResponse | None:
     if length <= limit:
         return None
     log.info("request.too_large", length=length, limit=limit)
+    if name in settings.UPLOAD_LIMITS and not request.user.is_authenticated:  # the size may have been fine
+        return render(request, "413_signed_out.html", status=413)
     return render(request, "413.html", {"megabytes": limit // 1_000_000}, status=413)
 
 
