@@ -30,9 +30,17 @@ def compare_names(before: Named, after: Named) -> NameChange:
     adds_none = _are_among(new, old)
     if keeps_all and adds_none:
         return NameChange.SPELLING
+    # An estate's other wines only add words to the name of its first: “Ornellaia” and “Le Volte” by Ornellaia.
+    estate = list(read_terms(f"{before.producer} {after.producer}"))
+    if _is_named_after(estate, before) != _is_named_after(estate, after):
+        return NameChange.OTHER_NAME
     if keeps_all or adds_none:
         return NameChange.MORE_OR_FEWER_WORDS
     return NameChange.OTHER_NAME
+
+
+def _is_named_after(estate: Sequence[SearchTerm], wine: Named) -> bool:
+    return _are_among(list(read_terms(wine.name)), estate)
 
 
 def _are_among(terms: Sequence[SearchTerm], other_terms: Sequence[SearchTerm]) -> bool:

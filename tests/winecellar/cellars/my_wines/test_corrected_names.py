@@ -38,6 +38,38 @@ def test_how_two_names_differ(one, other, change):
     assert compare_names(*rows) is compare_names(*reversed(rows)) is change
 
 
+@pytest.mark.parametrize(
+    ("one", "other", "change"),
+    [
+        (("Ornellaia", "Ornellaia"), ("Ornellaia", "Le Volte"), NameChange.OTHER_NAME),
+        (("Ornellaia", "Ornellaia"), ("Ornellaia", "Le Volte dell’Ornellaia"), NameChange.OTHER_NAME),
+        (("", "Ornellaia"), ("Ornellaia", "Le Volte"), NameChange.OTHER_NAME),
+        (("Château Margaux", "Ch. Margaux"), ("Château Margaux", "Pavillon Rouge"), NameChange.OTHER_NAME),
+        (("Ornellaia", "Ornelaia"), ("Ornellaia", "Ornellaia"), NameChange.SPELLING),
+        (("Ornelaia", "Ornelaia"), ("Tenuta dell’Ornellaia", "Ornellaia"), NameChange.SPELLING),
+        (("Ornellaia", "Ornellaia"), ("Ornellaia", "Ornellaia (gift)"), NameChange.SPELLING),
+        (("Ornellaia", "Le Volte"), ("Ornellaia", "Le Volte Toscana"), NameChange.MORE_OR_FEWER_WORDS),
+        (("", "Sassicaia"), ("Tenuta San Guido", "Sassicaia"), NameChange.MORE_OR_FEWER_WORDS),
+        (("Sassicaia", "Sassicaia"), ("Tenuta San Guido", "Sassicaia"), NameChange.MORE_OR_FEWER_WORDS),
+    ],
+)
+def test_how_the_names_of_an_estates_wines_differ(one, other, change):
+    rows = [row(1, producer=producer, name=name) for producer, name in (one, other)]
+    assert compare_names(*rows) is compare_names(*reversed(rows)) is change
+
+
+@slow
+def test_another_wine_of_the_estate_does_not_keep_the_price_of_the_first(alice):
+    first = sell("Ornellaia", 2018)
+    mine = add(alice, f"/cellar/add/{first.pk}", name="Ornellaia", producer="Ornellaia")
+    choose(alice, mine, first.pk)
+    edit(alice, mine, name="Ornelaia")
+    assert stored("wine") == [first.pk]
+    assert "We removed the match to Ornellaia" in edit(alice, mine, name="Le Volte")[1]
+    add(alice, f"/cellar/add/{first.pk}", name="Le Serre Nuove", producer="Ornellaia")
+    assert stored("wine", "relative") == [(None, None)] * 2
+
+
 @slow
 def test_my_choice_outlasts_corrections_until_the_name_finds_another_wine(alice):
     _, chosen, other = (sell(name, 2018) for name in (HOLLIN, BUSSIA, "Hollin Barolo Cannubi"))
