@@ -36,6 +36,12 @@ def test_the_addresses_of_a_wine_its_bottle_and_its_note_show_the_same_page(alic
     assert "92/100 for the 2016 In my cellar 3 bottles none of this one" in get(alice, "/wines/wn_2015")
 
 
+def test_a_vintages_page_counts_its_own_bottles_beside_all(alice):
+    bottle(sold("2015", "120.00", vintage=2015), quantity=1)
+    bottle(sold("2016", "154.00"), quantity=39)
+    assert "In my cellar 40 bottles 1 of this one" in get(alice, "/wines/wn_2015")
+
+
 def test_my_partners_note_is_there_but_is_not_my_rating(alice):
     bottle(sold("2016", "154.00"))
     bob = member()
