@@ -103,12 +103,12 @@ def test_what_is_refused(client, fields, error):
 def test_the_list_the_history_the_inbox_and_the_home_page_show_what_it_has_found(client):
     alert = watch("barolo", 50)
     emails()
-    assert "Wines found" not in words(client.get("/alerts"))
+    assert "Your price £50.00 1 wine" not in words(client.get("/alerts"))
     offer(bottle("Barolo Brunate"), 45)
     emails()
     listed = words(client.get("/alerts"))
     assert "“barolo” At your price From" in listed
-    assert "Your price £50.00 Wines found 1" in listed
+    assert "Your price £50.00 1 wine " in listed
     history = words(client.get(f"/alerts/{alert.pk}")).partition("History")[2]
     assert "£45.00 at Shop GB (Barolo Brunate 2019) Below your price Email" in history
     assert "No wine is at your price right now." in history

@@ -1,5 +1,7 @@
 """The pages about accounts are valid HTML, show one's own account only, and refuse forged forms."""
 
+from typing import Any
+
 import pytest
 import structlog
 from django.core.management import call_command
@@ -8,9 +10,11 @@ from django.test import Client, override_settings
 from tests.helpers.accounts import PASSWORD
 from tests.helpers.cast import alert, person, with_app
 from tests.helpers.pages.html import Page
+from tests.helpers.pricing.admin import staff
 from winecellar.accounts import checks, emails, labels
 from winecellar.accounts.labels import ALLAUTH_EMAILS, NOTICES
 from winecellar.accounts.models import User
+from winecellar.config import payments_url
 
 FOR_STRANGERS = [
     "/sign-in",
@@ -206,3 +210,19 @@ def test_no_input_causes_a_server_error(alice: User, path: str) -> None:
             assert (
                 client.get(path, {"next": nasty[:500].encode("utf-8", "surrogatepass"), "email": "x"}).status_code < 500
             )
+
+
+@pytest.mark.django_db
+def test_delete_account_mentions_payments_only_on_a_site_that_has_them(as_alice: Client, settings: Any) -> None:
+    for payments in (None, payments_url.read("stripe://sk_test_here@")):
+        settings.PAYMENTS = payments
+        words = Page(as_alice.get("/account/delete").text).words
+        assert {word in words for word in ("card", "refund", "purchases", "payment")} == {payments is not None}
+
+
+@pytest.mark.slow
+@pytest.mark.django_db
+@pytest.mark.parametrize("path", ["/admin/jobs/deadletter/letters/", "/admin/pricing/merchant/add/", "/shops"])
+def test_the_operators_pages_have_the_script_against_double_clicks(client: Client, path: str) -> None:
+    operator = staff(client, "view_deadletter", "add_merchant", "view_pricesource")
+    assert operator.get(path).text.count('<script src="/static/forms.js"') == 1
