@@ -103,13 +103,21 @@ def alert_delete(request: HttpRequest, card: AlertCard) -> HttpResponse:
 
 @_alert_action
 def alert_restore(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    _restore(request, [card.alert.pk])
+    return redirect("alert", pk=card.alert.pk)
+
+
+def _restore(request: HttpRequest, ids: list[int]) -> None:
+    """Restores deleted alerts, and says how many."""
     try:
-        services.restore(user_id=user_id(request), ids=[card.alert.pk], now=timezone.now())
+        restored = services.restore(user_id=user_id(request), ids=ids, now=timezone.now())
     except services.AlertRefusedError as error:
         messages.error(request, str(error))
+        return
+    if restored:
+        messages.success(request, labels.done("restore", len(restored)))
     else:
-        messages.success(request, labels.done("restore"))
-    return redirect("alert", pk=card.alert.pk)
+        messages.info(request, labels.NOTHING_TO_RESTORE)
 
 
 @require_POST
@@ -118,14 +126,15 @@ def alerts_bulk(request: HttpRequest) -> HttpResponse:
     if not request.user.is_authenticated:
         return redirect_to_login(reverse("alerts"))
     name, ids = request.POST.get("act", ""), _alert_ids(request)
-    done: list[int] = []
-    if name in BULK and ids:
-        action, _ = BULK[name]
-        done = services.apply_to_alerts(user_id=user_id(request), ids=ids, action=action, now=timezone.now())
+    if name not in BULK or not ids:
+        messages.error(request, labels.NONE_SELECTED)
+        return redirect("alerts")
+    action, _ = BULK[name]
+    done = services.apply_to_alerts(user_id=user_id(request), ids=ids, action=action, now=timezone.now())
     if done:
         request.session[UNDO] = {"act": name, "ids": done, "words": labels.done(name, len(done))}
     else:
-        messages.error(request, labels.NONE_SELECTED)
+        messages.info(request, labels.NONE_CHANGED)
     return redirect("alerts")
 
 
@@ -139,16 +148,12 @@ def alerts_undo(request: HttpRequest) -> HttpResponse:
         messages.info(request, labels.NOTHING_TO_UNDO)
         return redirect("alerts")
     undo = BULK.get(last["act"], BULK["pause"])[1]  # or the snooze of one alert
-    if undo is not None:
-        services.apply_to_alerts(user_id=user_id(request), ids=last["ids"], action=undo, now=now)
+    if undo is None:
+        _restore(request, last["ids"])
+    elif services.apply_to_alerts(user_id=user_id(request), ids=last["ids"], action=undo, now=now):
         messages.success(request, labels.UNDONE)
-        return redirect("alerts")
-    try:
-        restored = services.restore(user_id=user_id(request), ids=last["ids"], now=now)
-    except services.AlertRefusedError as error:
-        messages.error(request, str(error))
     else:
-        messages.success(request, labels.done("restore", len(restored)))
+        messages.info(request, labels.NOTHING_TO_UNDO)
     return redirect("alerts")
 
 

@@ -93,7 +93,10 @@ def notifications_read(request: HttpRequest) -> HttpResponse:
     with transaction.atomic():
         _mark_read(Notification.objects.filter(alert__user_id=user_id(request), **unread), now)
         _mark_read(Digest.objects.filter(user_id=user_id(request), **unread), now)
-    messages.success(request, labels.ALL_READ)
+    if count_unread(user_id=user_id(request)):
+        messages.success(request, labels.EARLIER_READ)
+    else:
+        messages.success(request, labels.ALL_READ)
     return redirect("notifications")
 
 

@@ -102,8 +102,10 @@ def feed_open(request: HttpRequest) -> HttpResponse:
 @login_required
 @require_POST
 def feed_on(request: HttpRequest) -> HttpResponse:
-    services.turn_feed_on(user_id=user_id(request))
-    messages.success(request, labels.FEED_TURNED_ON)
+    if services.turn_feed_on(user_id=user_id(request)):
+        messages.success(request, labels.FEED_TURNED_ON)
+    else:
+        messages.info(request, labels.NO_FEED_TO_TURN_ON)
     return redirect("notification-settings")
 
 

@@ -136,6 +136,10 @@ def _save(
     source = PriceSource.objects.filter(pk=(file.settings or {}).get("source", 0)).first()
     again = column_choices.choose(file, choices, now=timezone.now())
     model_admin.log_change(request, file, "Chose the columns.")
+    if source and source.followed_at is None:
+        source_services.renew_preview(source=source, now=timezone.now())
+        model_admin.message_user(request, labels.COLUMNS_SAVED_FOR_PREVIEW)
+        return redirect("followed-shop", source.pk)
     model_admin.message_user(request, labels.COLUMNS_IMPORTING if again else labels.COLUMNS_SAVED)
     if source:
         source_services.check_now(source=source)

@@ -246,7 +246,11 @@ class LikelyDuplicateAdmin(CorrectingAdmin):
         _check_permission(request)
         wine = get_object_or_404(Wine, pk=wine_id)
         with transaction.atomic():
-            if reports.dismiss_reports(wine_id=wine_id, merchant_id=merchant_id):
+            dismissed = reports.dismiss_reports(wine_id=wine_id, merchant_id=merchant_id)
+            if dismissed:
                 self.log_change(request, wine, f"Dismissed the reports about {merchant_id}.")
-        self.message_user(request, labels.REPORT_DISMISSED)
+        if dismissed:
+            self.message_user(request, labels.REPORT_DISMISSED)
+        else:
+            self.message_user(request, labels.REPORT_IS_GONE, messages.WARNING)
         return redirect("admin:pricing_likelyduplicate_changelist")

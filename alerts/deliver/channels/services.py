@@ -185,9 +185,9 @@ def open_feed(*, user_id: int, now: datetime) -> str:
     return token
 
 
-def turn_feed_on(*, user_id: int) -> None:
-    """Lets a paused feed link work again."""
-    AtomFeed.objects.filter(user_id=user_id).update(paused_at=None)
+def turn_feed_on(*, user_id: int) -> bool:
+    """Lets a paused feed link work again. Returns False if the user has no link."""
+    return bool(AtomFeed.objects.filter(user_id=user_id).update(paused_at=None))
 
 
 def close_feed(*, user_id: int) -> None:

@@ -128,3 +128,14 @@ def are_wines_coming(source: PriceSource, now: datetime) -> bool:
         return is_importing(source, now)
     unindexed = AnyOffer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
     return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()
+
+
+def open_questions(source: PriceSource) -> list[str]:
+    """Returns the questions about a preview's list without whose answers its import would be refused."""
+    if source.followed_at or source.file is None:
+        return []
+    questions = []
+    for sheet in source.file.sheets or ():
+        if sheet.get("waits"):
+            questions += sheet["questions"]
+    return questions

@@ -127,6 +127,13 @@ def check_now(*, source: PriceSource) -> None:
         publish([check_command(source)])
 
 
+def renew_preview(*, source: PriceSource, now: datetime) -> None:
+    """Queues the check that makes a new preview. Until then the shop counts as being read, which hides the old one."""
+    with transaction.atomic():
+        PriceSource.objects.filter(pk=source.pk, followed_at=None).update(resumes_at=now)
+        check_now(source=source)
+
+
 def follow(*, source: PriceSource, now: datetime, name: str = "", currency: str = "") -> None:
     """Follows a shop whose preview was confirmed, or one that was stopped, and queues the import of its list.
 

@@ -99,6 +99,7 @@ def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResp
         "source": source,
         "form": form,
         "file": file,
+        "questions": selectors.open_questions(source),
         "is_importing": is_importing,
         "progress": report.progress(file) if file else None,
         "pages_read": selectors.count_pages_read(source) if shop.state in (ShopState.READING, ShopState.WAITING) else 0,
@@ -113,6 +114,9 @@ def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResp
 
 
 def _follow(request: HttpRequest, source: PriceSource, form: FollowForm | None) -> bool:
+    if selectors.open_questions(source):
+        messages.error(request, labels.ANSWER_BEFORE_FOLLOWING)
+        return False
     if form and not form.is_valid():
         return False
     values, now = form.cleaned_data if form else {}, timezone.now()
@@ -132,6 +136,8 @@ def _act(request: HttpRequest, shop: ShopStatus, flow: ShopFlow) -> HttpResponse
     """Runs the action of the clicked button."""
     source, now = shop.source, timezone.now()
     match request.POST.get("act"):
+        case "check" if shop.state in (ShopState.PAUSED, ShopState.STOPPED):
+            messages.info(request, labels.CHECK_NOT_QUEUED)
         case "check":
             services.check_now(source=source)
             if source.followed_at:

@@ -86,8 +86,7 @@ class Command(BaseCommand):
 
     def _stop_at_questions(self, source: PriceSource) -> None:
         """Keeps the preview of a list that would be refused, so that its columns can be chosen."""
-        sheets = CatalogueFile.objects.filter(pk=source.file_id or 0).values_list("sheets", flat=True).first() or ()
-        if questions := [question for sheet in sheets if sheet.get("waits") for question in sheet["questions"]]:
+        if questions := selectors.open_questions(source):
             address = settings.SITE_URL + reverse("admin:pricing_cataloguefile_columns", args=[source.file_id])
             raise CommandError(f"{' '.join(questions)} Choose the columns, then follow the shop there: {address}")
 

@@ -308,6 +308,27 @@ def test_an_action_for_several_alerts_is_done_at_once_and_can_be_undone(
     assert "There is nothing to undo." in Page(as_alice.post("/alerts/undo", follow=True).content.decode()).words
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("act", "expected"), [("pause", "Alert paused."), ("snooze-day", "Alert snoozed for a day.")])
+def test_only_the_alerts_that_an_action_changes_are_counted_and_undone(
+    as_alice: Client, act: str, expected: str
+) -> None:
+    active, paused = alert("150"), alert("140", state="paused")
+    assert "Nothing was changed." in bulk(as_alice, act, paused).words
+    assert f"{expected} Undo" in bulk(as_alice, act, active, paused).words
+    as_alice.post("/alerts/undo")
+    assert list(Alert.live.filter(state="paused")) == [paused]
+
+
+@pytest.mark.slow
+def test_undo_and_restore_say_if_nothing_was_left_to_do(as_alice: Client) -> None:
+    one = alert("150")
+    assert "Nothing was restored." in as_alice.post(f"/alerts/{one.pk}/restore", follow=True).text
+    bulk(as_alice, "pause", one)
+    as_alice.post(f"/alerts/{one.pk}/resume")
+    assert "There is nothing to undo." in as_alice.post("/alerts/undo", follow=True).text
+
+
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("alerts", [[], ["x"], ["99999999999999999999"], ["-1"], ["१"]])
 def test_without_a_selected_alert_an_error_says_so(as_alice: Client, alerts: list[str]) -> None:

@@ -108,10 +108,11 @@ def test_marking_marks_what_was_shown_and_not_what_came_since(alice: User, as_al
     (late,) = create_notifications(1, first=50)
     Notification.objects.filter(pk=late.pk).update(created_at=timezone.now())
     create_notifications(1, owner="bob")
-    as_alice.post("/notifications/read", {"until": until})
+    response = as_alice.post("/notifications/read", {"until": until}, follow=True)
+    assert "Marked as read, except for those that have just arrived." in response.text
     assert count_unread(user_id=alice.pk) == 1
     assert Notification.objects.filter(read_at=None).count() == 2
-    as_alice.post("/notifications/read", {"until": "not a time"})
+    assert "All marked as read." in as_alice.post("/notifications/read", {"until": "not a time"}, follow=True).text
     assert count_unread(user_id=alice.pk) == 0
     assert count_unread(user_id=person("bob").pk) == 1
 
@@ -298,3 +299,7 @@ def test_without_csrf_nothing_changes(alice: User) -> None:
     for path in ("channels", "mail", "feed", "feed/close"):
         assert client.post(f"{SETTINGS}/{path}").status_code == 403
     assert client.post("/notifications/read").status_code == 403
+
+
+def test_a_feed_link_that_was_removed_is_not_said_to_be_on(as_alice: Client) -> None:
+    assert "Nothing was turned on" in as_alice.post("/account/notifications/feed/on", follow=True).text

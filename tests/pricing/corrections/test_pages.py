@@ -187,7 +187,8 @@ def test_a_report_follows_a_merge_until_it_is_dismissed(operator):
     merge()
     dismiss = f"{DUPLICATES}reports/{B}/mch_x/dismiss/"
     assert dismiss in text(operator.get(DUPLICATES))
-    operator.post(dismiss)
+    assert "Dismissed the report." in text(operator.post(dismiss, follow=True))
+    assert "Nothing was dismissed." in text(operator.post(dismiss, follow=True))
     assert (WrongWineReport.objects.count(), offers(B)) == (0, {"x": 35})
 
 

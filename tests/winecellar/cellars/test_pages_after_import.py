@@ -1,5 +1,6 @@
 """An import ends in the cellar, whose pages are quick even before autovacuum has looked at the tables."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -9,7 +10,7 @@ from jobs.testing import published, run_pending
 from pricing.models import Wine
 from tests.helpers import rows_read
 from tests.helpers.cellars.cast import SLOT, cellar
-from tests.helpers.cellars.household.cast import get, post, read, upload
+from tests.helpers.cellars.household.cast import accept, download, get, post, read, upload
 from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.apply.tasks import MANY_ROWS
 from winecellar.cellars.importing.outcome_labels import describe_omissions
@@ -116,6 +117,42 @@ def test_an_import_ends_in_the_cellar_with_its_value_and_what_was_left_out(alice
     assert "Undo import" in get(alice, report)
     post(alice, f"{report}/undo")
     assert "Imported 3" not in post(alice, f"{report}/apply")
+
+
+@pytest.mark.slow
+def test_an_import_counts_the_bottles_that_it_has_removed_and_added(alice):
+    accept(alice, upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\nFleurie,2020,1\nChiroubles,2020,3\n"))
+    report = upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\nFleurie,2020,5\nKrug,2008,1\n")
+    differences = re.findall(r'name="difference" value="(\w+)"', alice.get(report).text)
+    page = post(alice, f"{report}/apply", difference=differences)
+    assert "Imported 5 bottles. Removed 3 bottles that the file doesn’t have." in page
+
+
+@pytest.mark.slow
+def test_an_import_counts_what_it_has_changed_in_earlier_purchases(alice):
+    accept(alice, upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\n"))
+    exported = download(alice, "/cellar/export")
+    report = upload(alice, exported.replace(",2,", ",5,"))
+    differences = re.findall(r'name="difference" value="(\w+)"', alice.get(report).text)
+    assert "Added 3 bottles to earlier purchases." in post(alice, f"{report}/apply", difference=differences)
+
+
+@pytest.mark.slow
+def test_a_removal_that_was_declined_is_not_counted(alice):
+    accept(alice, upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\nFleurie,2020,1\n"))
+    report = upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\nKrug,2008,1\n")
+    assert "Imported 1 bottle. See report" in post(alice, f"{report}/apply")
+
+
+@pytest.mark.slow
+def test_an_import_is_only_said_to_be_cancelled_if_it_was(alice):
+    replaced = upload(alice, "Wine,Vintage,Bottles\nFleurie,2020,1\n")
+    report = accept(alice, upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\n"))
+    page = post(alice, f"{report}/discard")
+    assert "Nothing was cancelled, because this file had already been imported." in page
+    assert "Undo import" in page
+    assert "There was nothing to cancel." in post(alice, f"{replaced}/discard")
+    assert Bottle.objects.get().quantity == 2
 
 
 @pytest.mark.parametrize(

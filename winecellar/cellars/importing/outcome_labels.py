@@ -22,6 +22,14 @@ def describe_result(report: Mapping[str, Any], worth: Worth, currency: str) -> s
         sentences.append(_describe_bottles(report["new"], worth, currency))
     if ordered := report.get("ordered"):
         sentences.append(f"Added {bottle_count(ordered)} on order.")
+    if more := report.get("more"):
+        sentences.append(f"Added {bottle_count(more)} to earlier purchases.")
+    if arrived := report.get("arrived"):
+        sentences.append(f"Marked {bottle_count(arrived)} as delivered.")
+    if taken_out := report.get("taken_out"):
+        sentences.append(f"Took out {bottle_count(taken_out)} that the file lists as gone.")
+    if fewer := report.get("fewer"):
+        sentences.append(f"Removed {bottle_count(fewer)} that the file doesn’t have.")
     if notes := report.get("notes"):
         sentences.append(f"Added {_count(notes, 'note')}.")
     if alerts := report.get("alerts", {}).get(""):  # the other keys are reasons for creating none

@@ -244,6 +244,11 @@ def import_undo(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
 @own_cellar
 @require_POST
 def import_discard(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
-    discard_preview(cellar=cellar, import_id=pk)
-    messages.success(request, labels.IMPORT_CANCELED)
+    if discard_preview(cellar=cellar, import_id=pk):
+        messages.success(request, labels.IMPORT_CANCELED)
+    elif select_imports(cellar).filter(pk=pk).exists():
+        messages.info(request, labels.TOO_LATE_TO_CANCEL)
+        return redirect("import", pk=pk)  # its report, which offers to undo it
+    else:
+        messages.info(request, labels.NOTHING_TO_CANCEL)
     return redirect("cellar-import")

@@ -9,6 +9,7 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import connection
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
 from jobs.dead_letters import services as dead_letters
@@ -25,12 +26,13 @@ from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import CatalogueFile, FetchHost, Merchant, Offer, PriceSource
+from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, prices, row, shelf, taken
 from tests.helpers.catalogues.reading import workbook
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
 from tests.helpers.pricing.observed import published
-from tests.helpers.sources.following import SUBSCRIPTIONS, check, follow, preview, run_schedule
+from tests.helpers.sources.following import SUBSCRIPTIONS, after_the_wait, check, follow, preview, run_schedule
 from tests.helpers.sources.servers import OpenShop, cuvees
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
@@ -114,6 +116,36 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
     with pytest.raises(CommandError, match=r"Is “Bottles” the stock.*/columns/"):
         call_command("follow_shop", url, "--yes", stdout=StringIO())
     assert PriceSource.objects.get().followed_at is None
+    feed.close()
+
+
+@pytest.mark.slow
+def test_a_preview_with_a_question_is_followed_once_it_is_answered(
+    open_shop: OpenShop, settings: Any, client: Client
+) -> None:
+    feed = Shop()
+    settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
+    table = workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]])
+    source = preview(feed.shows("/feed", table))
+    operator, page = staff(client, "change_pricesource", *RIGHTS), reverse("followed-shop", args=[source.pk])
+    columns, fields = open_choice(operator, source.file)
+    following = {"act": "follow", "name": "Hollin Wines", "currency": "USD"}
+
+    refused = operator.post(page, following, follow=True).text
+    assert "You don’t follow this shop yet." in refused
+    assert f'href="{columns}">Check columns' in refused
+    assert 'value="follow"' not in refused
+    assert PriceSource.objects.get().followed_at is None
+
+    assert "Reading the shop" in operator.post(columns, fields, follow=True).text
+    after_the_wait(source)
+    assert 'value="follow"' in operator.get(page).text
+    assert "You now follow Hollin Wines." in operator.post(page, following, follow=True).text
+    drain(SUBSCRIPTIONS)
+    assert Offer.objects.count() == 1
+
+    operator.post(page, {"act": "pause"})
+    assert "We won’t check this shop" in operator.post(page, {"act": "check"}, follow=True).text
     feed.close()
 
 

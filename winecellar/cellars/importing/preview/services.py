@@ -56,9 +56,16 @@ def compare_with_member(
     return preview_file(cellar=cellar, file_name=file.name, content=file.content, options=options, now=now)
 
 
-def discard_preview(*, cellar: Cellar, import_id: int) -> None:
-    """Deletes a preview and its file."""
-    select_imports(cellar).filter(pk=import_id, state=Import.State.PREVIEW).delete()
+def discard_preview(*, cellar: Cellar, import_id: int) -> bool:
+    """Deletes a preview and its file. Returns False if it was imported or deleted before."""
+    with transaction.atomic():
+        # The lock waits for a confirmation that is under way.
+        preview = select_imports(cellar).select_for_update().filter(pk=import_id, state=Import.State.PREVIEW)
+        found = preview.only("pk").first()
+        if found is None:
+            return False
+        found.delete()
+    return True
 
 
 def purge_previews(run: Run) -> None:
