@@ -1,7 +1,8 @@
 "use strict";
 // Sends each POST form once, also after a double click. No button is disabled, since its value would not be sent.
 (() => {
-  // Nothing tells a page that the answer was a download, so a form only waits this long for the next page.
+  // No event tells a page that the answer was a download, and only some browsers report that the reader has stopped
+  // the request. So a form waits at most this long for the next page.
   const LONGEST_WAIT = 10000; // milliseconds
   const requests = new Map(); // the last one of each form
   const isPost = (form) => form?.getAttribute("method")?.toLowerCase() === "post";
