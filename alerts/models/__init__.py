@@ -1,0 +1,38 @@
+"""Stores alerts, the decisions about them, and how their owners are notified."""
+
+from alerts.models.alerts import ANY_VINTAGE, HAS_SIMILAR_WINES, Alert, AlertMatch, BaseMemory, LiveAlerts, SearchKey
+from alerts.models.channels import AtomFeed, Channel, ChannelDelivery
+from alerts.models.digests import Digest, DigestWeek
+from alerts.models.emails import EmailPreference, Suppression, UnsubscribeKey
+from alerts.models.fields import OFFER_FACTS, money
+from alerts.models.notifications import Decision, Notification
+from alerts.models.older_releases import BaseSeenPrice, SeenPrice, SeenSpecialPrice, UnsearchedEvent
+from alerts.models.requests import PageRequest, PendingAlert
+
+__all__ = [
+    "ANY_VINTAGE",
+    "HAS_SIMILAR_WINES",
+    "OFFER_FACTS",
+    "Alert",
+    "AlertMatch",
+    "AtomFeed",
+    "BaseMemory",
+    "BaseSeenPrice",
+    "Channel",
+    "ChannelDelivery",
+    "Decision",
+    "Digest",
+    "DigestWeek",
+    "EmailPreference",
+    "LiveAlerts",
+    "Notification",
+    "PageRequest",
+    "PendingAlert",
+    "SearchKey",
+    "SeenPrice",
+    "SeenSpecialPrice",
+    "Suppression",
+    "UnsearchedEvent",
+    "UnsubscribeKey",
+    "money",
+]
