@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime, timedelta
 
 from django.contrib.auth import get_user_model
@@ -85,18 +86,26 @@ def add_other_shops(followed: FollowedBottle, *, now: datetime) -> None:
         if wine is None:
             return
         for alert in Alert.live.filter(wine=followed.private_wine).exclude(state=Alert.State.PAUSED):
-            request = services.AlertRequest(
-                kind=TWIN_KINDS.get(alert.kind, Alert.Kind(alert.kind)),
-                target=alert.target,
-                low_days=alert.low_days,
-                currency=alert.currency,
-                expires_at=alert.expires_at,
-            )
+            request = _request_for_other_shops(alert)
             with suppress(services.AlertRefusedError):  # the user has it already, or has too many
                 services.create_alert(
                     user=get_user_model()(pk=alert.user_id), wine=wine, alert_request=request, now=now
                 )
     FollowedBottle.objects.filter(pk=followed.pk).update(wants_other_shops=False)
+
+
+def _request_for_other_shops(alert: Alert) -> services.AlertRequest:
+    """Returns the request for a page's alert, without the options that were chosen for that page."""
+    return replace(
+        services.AlertRequest.of(alert),
+        kind=TWIN_KINDS.get(alert.kind, Alert.Kind(alert.kind)),
+        name="",
+        merchant=None,
+        includes_untaxed=False,
+        includes_cases=True,
+        any_vintage=False,
+        similar_wine_ids=(),
+    )
 
 
 def give_alerts(followed: FollowedBottle, alerts: Sequence[Alert], *, keeps_originals: bool) -> None:

@@ -126,7 +126,9 @@ class BaseAlertForm(forms.Form):
     def alert_request(self) -> AlertRequest:
         """Returns the request of a valid form. The alert expires at the end of the chosen day."""
         data, day = self.cleaned_data, self.cleaned_data["expires"]
-        return AlertRequest(
+        before = AlertRequest.of(self.alert) if self.alert else AlertRequest()
+        return replace(
+            before,
             kind=Alert.Kind.THRESHOLD if data["target"] else Alert.Kind.ANY,
             target=data["target"],
             currency=data["currency"],
