@@ -11,6 +11,7 @@ import weakref
 from collections.abc import Iterator
 from typing import Any
 
+import django
 import urllib3
 from asgiref.sync import SyncToAsync
 from django.core.checks import CheckMessage, register
@@ -21,7 +22,7 @@ from urllib3.connection import HTTPConnection
 
 from jobs.lib import sentry
 from jobs.lib.database import is_postgres
-from jobs.lib.private_interfaces import report_missing
+from jobs.lib.private_interfaces import report_missing, report_unused
 
 
 @register()
@@ -34,6 +35,8 @@ def _check_django() -> Iterator[CheckMessage]:
     yield from report_missing("Django", Signal(), "receivers")  # lib/database/django_internals.py
     yield from report_missing("Django", type(router), "routers")  # router.py
     yield from report_missing("Django", EmailBackend, "connection_class", "ssl_context")  # email/
+    if django.VERSION >= (6, 1):  # early releases of older versions lack it, and close their connections themselves
+        yield from report_missing("Django", EmailBackend, "_close_connection")  # email/backends.py
 
 
 def _check_connection() -> Iterator[CheckMessage]:
@@ -59,6 +62,8 @@ def _check_libraries() -> Iterator[CheckMessage]:
     yield from report_missing("urllib3", HTTPConnection("localhost"), "_new_conn", "_dns_host")  # lib/http/
     yield from report_missing("urllib3", urllib3.HTTPConnectionPool, "ConnectionCls")  # lib/http/sessions.py
     yield from report_missing("urllib3", urllib3.PoolManager(), "pool_classes_by_scheme")  # lib/http/sessions.py
+    if metrics := sys.modules.get("opentelemetry.sdk.metrics.export"):  # processes/exporters.py
+        yield from report_unused("opentelemetry-sdk", metrics.PeriodicExportingMetricReader.__init__, "_export_lock")
     if client := sentry.client():  # processes/exporters.py
         yield from report_missing("sentry-sdk", client, "monitor")
         yield from report_missing("sentry-sdk", sys.modules["sentry_sdk.transport"], "make_transport")

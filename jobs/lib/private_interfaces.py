@@ -4,8 +4,9 @@ jobs/checks/libraries.py lists most of those that the queue uses. This module li
 not get as far as its system checks.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from importlib.util import find_spec
+from inspect import unwrap
 from pkgutil import resolve_name
 
 import django
@@ -68,6 +69,14 @@ def report_missing(package: str, owner: object, *attributes: str) -> Iterator[Ch
     for attribute in attributes:
         if not hasattr(owner, attribute):
             yield _describe_missing(package, f"{owner_name}.{attribute}")
+
+
+def report_unused(package: str, function: Callable[..., object], *attributes: str) -> Iterator[CheckMessage]:
+    """Yields an error for each attribute that a function no longer names. It is for those that only instances have."""
+    code = unwrap(function).__code__
+    for attribute in attributes:
+        if attribute not in (*code.co_names, *code.co_consts):
+            yield _describe_missing(package, f"{attribute} in {function.__qualname__}")
 
 
 def _describe_missing(package: str, name: str) -> CheckMessage:
