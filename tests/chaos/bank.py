@@ -22,8 +22,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
+from tests.helpers.purchases.bank import SteeredBank
 from winecellar.demo.stubs.payments_api import PaymentServer, ResponseScript, sign_event
-from winecellar.demo.stubs.payments_bank import Bank, Document
+from winecellar.demo.stubs.payments_bank import Document
 from winecellar.demo.stubs.scripts import OK, Behaviour, PaymentScript
 from winecellar.embedded_postgres import ROOT
 
@@ -121,7 +122,7 @@ class ScriptSequence:
 class BankSimulation:
     """Simulates the buyers' banks: they accept or decline pending payments, return refunds, and dispute charges."""
 
-    def __init__(self, bank: Bank, source: random.Random) -> None:
+    def __init__(self, bank: SteeredBank, source: random.Random) -> None:
         self._bank, self._source = bank, source
         self._since: dict[str, float] = {}  # when each was first seen pending
         self._sure: set[str] = set()  # refunds and charges that no longer change
@@ -179,7 +180,7 @@ def main() -> None:
     chosen = parser.parse_args()
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     reports = ChaosWebhooks(chosen.report_to, random.Random(f"{chosen.seed}:reports"))
-    bank = Bank(chosen.log, on_event=reports)
+    bank = SteeredBank(chosen.log, on_event=reports)
     for number in range(chosen.people):
         owner, card = customer(number)
         bank.customers[owner] = {"id": owner}

@@ -29,6 +29,7 @@ from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
 from tests.helpers import cast
 from tests.helpers.mailers import use_email_backend
+from tests.helpers.purchases.bank import RandomFailures, SteeredBank
 from tests.helpers.purchases.cast import (
     at_once,
     buy,
@@ -48,8 +49,8 @@ from tests.helpers.purchases.webhooks import send
 from tests.helpers.soak import choose
 from winecellar.cellars.models import Bottle
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.demo.stubs.payments_bank import Bank, PaymentError
-from winecellar.demo.stubs.scripts import PaymentScript, RandomFailures
+from winecellar.demo.stubs.payments_bank import PaymentError
+from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.purchases import services
 from winecellar.purchases.models import Purchase, Seller, StockItem
 from winecellar.purchases.state_machine import Event, PurchaseRefusedError, PurchaseState
@@ -100,7 +101,7 @@ def restores(provider: PaymentServer) -> Callable[[], None]:
     books, keys = deepcopy({name: getattr(provider.bank, name) for name in names}), deepcopy(provider.keys)
 
     def restore() -> None:
-        provider.bank, provider.keys = Bank(**deepcopy(books)), deepcopy(keys)
+        provider.bank, provider.keys = SteeredBank(**deepcopy(books)), deepcopy(keys)
         mail_server.forget()
 
     return restore

@@ -152,8 +152,6 @@ RULES = (
     TableRule("(pricing|jobs)_.*", "Wines, prices and the queue are not confidential.", read=READ_ONLY),
     TableRule("(accounts|alerts|cellars|purchases|auth|django)_.*", "These contain personal data."),
 )
-# Names of columns with secrets. Tables with such columns must be hidden from the read-only role.
-SECRET_COLUMN = re.compile(r"(?:^|_)(?:password|secret|sha256|sealed|session_data|token|key)(?:_|$)")
 
 
 def find_rule(table: str) -> TableRule | None:

@@ -17,9 +17,10 @@ from jobs.models import Delivery
 from jobs.worker.process.draining import drain
 from pricing.models import Merchant
 from tests.helpers import cast
+from tests.helpers.purchases.bank import SteeredBank
 from winecellar.accounts.models import User
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.demo.stubs.payments_bank import CHARGEBACKS, Bank
+from winecellar.demo.stubs.payments_bank import CHARGEBACKS
 from winecellar.purchases import incident_checks, scheduled_jobs, services, stock_counts
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.models import Card, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
@@ -131,7 +132,7 @@ def state_of(purchase: Purchase) -> PurchaseState:
 
 def wipe(provider: PaymentServer) -> None:
     """Deletes all purchases, which the product cannot do, and the provider's data."""
-    provider.bank = Bank()
+    provider.bank = SteeredBank()
     provider.keys.clear()
     with connection.cursor() as cursor:
         cursor.execute(

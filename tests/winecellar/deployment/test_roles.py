@@ -1,5 +1,6 @@
 """Each kind of process does its work with its own role, and cannot do what is not its work."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -45,10 +46,12 @@ from tests.helpers.purchases.cast import buy, buyer, stock
 from tests.helpers.sources.servers import OpenShop
 from winecellar.config import payments_url
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.deployment.database_roles import RULES, SECRET_COLUMN, Role, find_rule, role_name
+from winecellar.deployment.database_roles import RULES, Role, find_rule, role_name
 from winecellar.deployment.grants import TABLES, grant_after_migrate, make_roles, remember_tables_before_migrate
 
 pytestmark = pytest.mark.django_db
+# Names of columns with secrets. Tables with such columns must be hidden from the read-only role.
+SECRET_COLUMN = re.compile(r"(?:^|_)(?:password|secret|sha256|sealed|session_data|token|key)(?:_|$)")
 COMMITS = pytest.mark.django_db(transaction=True)
 
 

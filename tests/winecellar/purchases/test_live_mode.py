@@ -10,13 +10,13 @@ from django.core.management import call_command
 from django.test import Client
 
 from jobs.models import DeadLetter
+from tests.helpers.purchases.bank import SteeredBank
 from tests.helpers.purchases.cast import alarms, buy, buyer, connect, state_of, stock, work
 from tests.helpers.purchases.operators import resolve
 from tests.helpers.purchases.payouts import cancel, paid, reconcile
 from tests.helpers.purchases.shipping import ship
 from tests.helpers.purchases.webhooks import report
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.demo.stubs.payments_bank import Bank
 from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.purchases.models import Card, Seller, StockItem
 from winecellar.purchases.state_machine import PurchaseState
@@ -33,7 +33,7 @@ def check_orders() -> None:
 def test_a_buyer_with_a_card_of_test_mode_adds_another_and_buys(provider: PaymentServer, client: Client) -> None:
     user, item = buyer(provider), stock(1)
     connect()
-    provider.bank, provider.script = Bank(), PaymentScript("open: reset")
+    provider.bank, provider.script = SteeredBank(), PaymentScript("open: reset")
     declined = buy(user, item)
     work(waits=True)
     assert (state_of(declined), alarms(LATER)) == (PurchaseState.RELEASED, {})
@@ -60,7 +60,7 @@ def test_an_open_test_order_is_held_until_an_operator_ends_it(provider: PaymentS
     purchase = paid(provider)
     provider.bank.dispute(purchase.intent_id, "needs_response")
     report(provider)
-    provider.bank = Bank()
+    provider.bank = SteeredBank()
     check_orders()
     assert "order-unchecked" in alarms(LATER)
     resolve(purchase)
@@ -73,7 +73,7 @@ def test_an_open_test_order_is_held_until_an_operator_ends_it(provider: PaymentS
 
 def test_an_order_that_a_wrong_key_has_held_goes_on_with_the_right_one(provider: PaymentServer) -> None:
     purchase = paid(provider)
-    right, provider.bank = provider.bank, Bank()
+    right, provider.bank = provider.bank, SteeredBank()
     check_orders()
     assert ship(purchase).shipped_at is None
     provider.bank = right
@@ -83,7 +83,7 @@ def test_an_order_that_a_wrong_key_has_held_goes_on_with_the_right_one(provider:
 
 def test_the_refund_of_a_test_order_goes_to_an_operator_at_once(provider: PaymentServer) -> None:
     purchase = paid(provider)
-    provider.bank = Bank()
+    provider.bank = SteeredBank()
     cancel(purchase)
     assert list(alarms()) == ["purchase-needs-person"]
     resolve(purchase)

@@ -27,11 +27,10 @@ Of the payment provider, which repeats a 5xx for the same idempotency key, as St
 
 from __future__ import annotations
 
-import random
 import re
 import threading
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 
 EMAIL_BEHAVIOURS = {"ok", "hang", "taken-hang", "drip", "reset", "taken-reset", "garbage", "brownout"}
@@ -116,19 +115,3 @@ class PaymentScript:
         with self._lock:
             behaviours = self._behaviours.get(request)
             return behaviours.pop(0) if behaviours else OK
-
-
-class RandomFailures:
-    """Returns one of `kinds` for this share of the first `until` requests. The same seed gives the same failures."""
-
-    def __init__(self, seed: int, share: float, kinds: Sequence[str], *, until: int) -> None:
-        self._random, self._share, self._requests_left = random.Random(seed), share, until
-        self._behaviours = [parse_script(kind, PAYMENT_BEHAVIOURS)[0] for kind in kinds]
-        self._lock = threading.Lock()
-
-    def next(self, request: str) -> Behaviour:
-        with self._lock:
-            self._requests_left -= 1
-            if self._requests_left < 0 or self._random.random() >= self._share:
-                return OK
-            return self._random.choice(self._behaviours)
