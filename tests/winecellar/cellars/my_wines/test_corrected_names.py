@@ -63,8 +63,9 @@ def test_another_wine_of_the_estate_does_not_keep_the_price_of_the_first(alice):
     first = sell("Ornellaia", 2018)
     mine = add(alice, f"/cellar/add/{first.pk}", name="Ornellaia", producer="Ornellaia")
     choose(alice, mine, first.pk)
-    edit(alice, mine, name="Ornelaia")
-    assert stored("wine") == [first.pk]
+    for spelling in ("Ornelaia", "Ornellaia"):
+        edit(alice, mine, name=spelling)
+        assert stored("wine") == [first.pk]
     assert "We removed the match to Ornellaia" in edit(alice, mine, name="Le Volte")[1]
     add(alice, f"/cellar/add/{first.pk}", name="Le Serre Nuove", producer="Ornellaia")
     assert stored("wine", "relative") == [(None, None)] * 2
