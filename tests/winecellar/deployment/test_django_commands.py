@@ -9,8 +9,10 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from copy import deepcopy
 from pathlib import Path
-from urllib.request import urlopen
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
 
 import pytest
 from django.core.management import CommandError, call_command
@@ -26,6 +28,20 @@ from winecellar.embedded_postgres import ROOT
 
 LINK = r"http\S+/setup/browser\S+"
 NO_DATABASE = f"postgres://nobody@127.0.0.1:{CLOSED_PORT}/nothing"
+EDITED_SETTINGS = """
+from winecellar.settings import *
+
+STATICFILES_DIRS.append(Path(__file__).parent)
+TEMPLATES[0]["DIRS"].append(Path(__file__).parent)
+ROOT_URLCONF = "own_urls"
+"""
+EDITED_URLS = """
+from django.shortcuts import render
+from django.urls import path
+from winecellar.urls import *
+
+urlpatterns = [path("page/<template_name>", render), *urlpatterns]
+"""
 
 
 @pytest.mark.parametrize("labels", [[], ["."], ["tests.alerts"], ["./tests/alerts"], ["security"]])
@@ -60,6 +76,7 @@ def test_the_test_command_still_runs_the_tests_of_a_sites_own_app(tmp_path):
 def runserver(transactional_db, settings, monkeypatch, capsys) -> Callable[..., str]:
     """Runs the command on a local site, without listening, and returns its output."""
     settings.SITE_URL, settings.LOCAL_STAFF_NEED_SECOND_FACTOR = "http://127.0.0.1:8000", False
+    settings.TEMPLATES = deepcopy(settings.TEMPLATES)  # the command changes them
 
     def bind(_host, port, _handler, on_bind, **_):
         on_bind(port)
@@ -170,6 +187,55 @@ def test_runserver_outlives_a_mistake_in_the_code(tmp_path):
         wait_for(f"{mistake} first seen")
         mistake.write_text("print('The corrected code runs.', flush=True)")
         wait_for("The corrected code runs.")
+
+
+@pytest.fixture(scope="module")
+def edited_site(tmp_path_factory) -> Iterator[tuple[Path, str, Callable[[str], str]]]:
+    """Runs the command with a folder of more static files and templates. Yields that, its URL and `wait_for`."""
+    folder = tmp_path_factory.mktemp("edited")
+    (folder / "own_settings.py").write_text(EDITED_SETTINGS)
+    (folder / "own_urls.py").write_text(EDITED_URLS)
+    (folder / "edited.css").write_text("a { color: red }")
+    options = ("--noreload", "--settings=own_settings", f"--pythonpath={folder}")
+    with real_runserver(folder / "log", *options) as wait_for:
+        url = re.findall(r"development server at (\S+)", wait_for("Quit the server"))[0]
+        yield folder, url, wait_for
+
+
+@pytest.mark.expensive
+@pytest.mark.processes
+def test_runserver_serves_static_files_as_they_are_now(edited_site):
+    folder, url, _ = edited_site
+    with urlopen(f"{url}static/edited.css", timeout=300) as response:
+        cached = {"If-None-Match": response.headers["ETag"]}
+        assert "max-age=0" in response.headers["Cache-Control"]
+    for name, text in [
+        ("edited.css", "a { color: red } b { color: blue }"),
+        ("edited.css", "a {}"),
+        ("new.css", "i {}"),
+    ]:
+        (folder / name).write_text(text)
+        with urlopen(Request(f"{url}static/{name}", headers=cached), timeout=300) as response:
+            assert response.headers["Content-Length"] == str(len(text))
+            assert response.read().decode() == text
+
+
+@pytest.mark.expensive
+@pytest.mark.processes
+def test_runserver_names_the_file_and_line_of_an_error_in_a_template_only_in_the_terminal(edited_site):
+    folder, url, wait_for = edited_site
+    mistakes = {"filter": "{{ 1|no_such }}", "url": "{% url 'no-such' %}", "include": "{% include 'no_such.html' %}"}
+    for name, mistake in mistakes.items():
+        part = folder / f"{name}_part.html"
+        part.write_text(f"one\ntwo\n{mistake}\nfour\n")
+        (folder / f"{name}.html").write_text(f"{{% include '{part.name}' %}}")
+        with pytest.raises(HTTPError) as raised:
+            urlopen(f"{url}page/{name}.html", timeout=300)
+        with raised.value as response:
+            page = response.read().decode()
+        assert "Something went wrong" in page
+        assert part.name not in page
+        assert f'In the template "{part}", line 3\n' in wait_for(f"/page/{name}.html")
 
 
 @pytest.mark.expensive
