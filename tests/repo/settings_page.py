@@ -11,7 +11,8 @@ from django.conf import global_settings
 from tests import ROOT
 
 PAGE, QUEUE_PAGE = ROOT / "docs/hosting/settings.md", ROOT / "docs/queue/settings.md"
-SITE, QUEUE = ROOT / "winecellar" / "settings.py", ROOT / "jobs" / "default_settings.py"
+SITE, QUEUE = ROOT / "winecellar/default_settings.py", ROOT / "jobs/default_settings.py"
+SETTINGS = ROOT / "winecellar/settings.py"
 MARK = "<!-- Written by `python -m tests.repo.settings_page`. Change the comments in the code. -->"
 BANNER = re.compile(r"# --- ")
 LIBRARIES = (
@@ -97,7 +98,7 @@ def list_our_constants() -> list[Constant]:
     """Returns the constants that neither Django nor a library explains. The site's may override one of the queue."""
     queue = list(constants(QUEUE))
     explained = {constant.name for constant in queue} | set(dir(global_settings))
-    site = [constant for constant in constants(SITE) if constant.name not in explained]
+    site = [constant for constant in (*constants(SITE), *constants(SETTINGS)) if constant.name not in explained]
     return queue + [constant for constant in site if not constant.name.startswith(LIBRARIES)]
 
 

@@ -20,8 +20,8 @@ ALLOWED = {
     "pricing/management/commands/loaddata.py",  # the fixtures of all releases have the partitions
     "pricing/models/__init__.py",
     "pricing/models/offer_partitions.py",
+    "winecellar/default_settings.py",  # Postgres counts dead rows by partition
     "winecellar/deployment/backups/archive.py",  # looks for a table that the backups of all releases have
-    "winecellar/settings.py",  # Postgres counts dead rows by partition
 }
 
 

@@ -124,9 +124,10 @@ def test_a_module_that_does_not_exist_is_named_in_a_line(tmp_path: Path) -> None
     assert done.stderr.startswith("There is no settings module not.there.")
 
 
-def test_settings_py_computes_nothing_from_a_constant_that_would_not_follow_it() -> None:
+def test_the_settings_compute_nothing_from_a_constant_that_would_not_follow_it() -> None:
     """Settings that come from the environment are changed there. Use config/derived.py for all others."""
-    module = ast.parse((ROOT / "winecellar/settings.py").read_text())
+    sources = [(ROOT / "winecellar" / name).read_text() for name in ("default_settings.py", "settings.py")]
+    module = ast.parse("\n".join(sources))
     constants = {name for name in vars(default_settings) if name.isupper()}
     for statement in module.body:
         match statement:
