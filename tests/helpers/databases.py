@@ -17,6 +17,7 @@ import psycopg
 from django.db.migrations.loader import MigrationLoader
 
 from jobs.lib import squashed_migrations
+from tests import ROOT
 from tests.helpers import loaded
 from tests.helpers.server import url
 from winecellar import embedded_postgres
@@ -75,8 +76,10 @@ def migrated() -> str:
 
 
 def digest() -> str:
-    """Returns a value that changes with every migration."""
+    """Returns a value that changes with every migration, route and scheduled job."""
     modules = {type(each).__module__ for each in MigrationLoader(None).disk_migrations.values()}
     modules.add(squashed_migrations.__name__)
     files = [Path(str(sys.modules[module].__file__)).read_bytes() for module in sorted(modules)]
-    return hashlib.sha256(b"".join(files)).hexdigest()[:12]
+    # In a process of its own, like `migrate`: a test may have replaced the routes or jobs of this one.
+    declared = subprocess.check_output([sys.executable, "-m", "tests.helpers.declarations"], cwd=ROOT)
+    return hashlib.sha256(b"".join([*files, declared])).hexdigest()[:12]
