@@ -13,6 +13,7 @@ from jobs.testing import run_pending
 from pricing.models import Offer, PriceHistory
 from tests.helpers.cast import alert, person, wine
 from tests.helpers.feeds.merchant import Shop
+from tests.helpers.subscribers import find_subscribers
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -37,7 +38,8 @@ def test_a_price_becomes_history_an_alert_and_a_mail() -> None:
     assert sent.subject == "Ch. Montrose 2016 was $154.00 on 14 Mar at Merchant X, below your $160.00"
     (event_id,) = answer["event_ids"]
     consumers = ProcessedMessage.objects.filter(event_id=event_id).values_list("consumer_name", flat=True)
-    assert set(consumers) == {"price-history", "alert-matching", "search-index", "analytics-rollup"}
+    assert set(consumers) == find_subscribers("wine.price_changed")
+    assert set(consumers) >= {"price-history", "alert-matching", "search-index", "analytics-rollup"}
     assert Notification.objects.get(event_id=event_id).state == "sent"
     assert not Delivery.objects.exists()
 

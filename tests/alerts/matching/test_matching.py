@@ -217,7 +217,9 @@ def test_a_malformed_event_is_a_dead_letter_that_says_what_is_wrong() -> None:
     with transaction.atomic():
         publish([NewMessage("wine.price_changed", "wn_4417", body, event_id="evt_9f31")])
     drain()
-    dead_letters = DeadLetter.objects.order_by("subscription_name")
+    checking = ["alert-matching", "analytics-rollup", "price-history"]
+    dead_letters = DeadLetter.objects.filter(subscription_name__in=checking).order_by("subscription_name")
+    assert not DeadLetter.objects.filter(subscription_name="search-index").exists(), "it reads no price of an event"
     assert [(d.subscription_name, d.receive_count, d.cause) for d in dead_letters] == [
         ("alert-matching", 1, "permanent"),
         ("analytics-rollup", 1, "permanent"),

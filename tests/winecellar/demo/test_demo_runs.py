@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.helpers.subscribers import find_subscribers
 from tests.helpers.time_limits import WAIT_TIMEOUT
 from winecellar.demo.runner import startup
 from winecellar.embedded_postgres import DEMO, ROOT, Cluster, default
@@ -154,7 +155,8 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(folder, of_anoth
     )
     assert sent == accepted >= events > 50
     withdrawn = sum(map(int, re.findall(r"before sending: ([0-9]+)", output)))
-    price_subscriptions = ("price-history", "alert-matching", "search-index", "analytics-rollup")
+    price_subscriptions = find_subscribers("wine.price_changed")
+    assert price_subscriptions >= {"price-history", "alert-matching", "search-index", "analytics-rollup"}
     assert [name for name in price_subscriptions if f"{name} {events:,}" not in output] == []
     report_commands = sum(map(int, re.findall(r"found-wines ([0-9]+)", output)))
     email_commands = acked - len(price_subscriptions) * events - report_commands
