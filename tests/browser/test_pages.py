@@ -202,7 +202,9 @@ def test_every_page_is_checked_or_excluded_with_a_reason() -> None:
     looked_at = {page.name for page in PAGES} - ERRORS
     left_out = set().union(*NO_PAGES.values())
     assert looked_at & left_out == set()
-    assert looked_at | left_out == set(names(get_resolver().url_patterns))
+    assert looked_at | left_out == set(names(get_resolver().url_patterns)), (
+        "Name each URL in PAGES or NO_PAGES of tests/browser/pages.py."
+    )
 
 
 @pytest.mark.promise

@@ -147,7 +147,7 @@ def test_a_writer_that_dies_or_hears_nothing_at_any_point_is_done_once_when_it_i
 
 def test_every_route_is_in_the_sweep() -> None:
     covered = {name.removeprefix("route ") for name in (*SUBJECTS, *ELSEWHERE) if name.startswith("route ")}
-    assert covered == set(load_routes())
+    assert covered == set(load_routes()), "Give each subscription a `route(…)` in tests/faults/subjects.py."
 
 
 def test_every_command_is_in_the_sweep_or_writes_nothing() -> None:
@@ -157,7 +157,7 @@ def test_every_command_is_in_the_sweep_or_writes_nothing() -> None:
         if not isinstance(app, str) or app.partition(".")[0] in {"jobs", "pricing", "alerts", "winecellar"}
     }
     covered = {name.split()[1] for name in (*SUBJECTS, *ELSEWHERE, *EXEMPT) if name.startswith("command ")}
-    assert covered == ours
+    assert covered == ours, "Give each command a `command(…)` in tests/faults/subjects.py, or a reason in EXEMPT."
     # One command with several ways to write.
     assert {f"command dead_letters {act}" for act in ACTIONS} <= set(SUBJECTS)
     parser = load_command_class("jobs", "subscriptions").create_parser("manage.py", "subscriptions")
@@ -173,5 +173,5 @@ def test_every_admin_action_is_in_the_sweep() -> None:
     }
     offered |= {f"admin deadletter {act}" for act in ACTIONS} | {"admin redrive stop"}
     covered = {name for name in SUBJECTS if name.startswith("admin ")}
-    assert offered - covered == set()
+    assert offered - covered == set(), "Give each admin action a subject in tests/faults/subjects.py."
     assert covered - offered == set()

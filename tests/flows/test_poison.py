@@ -23,6 +23,7 @@ def test_no_subscription_halves_its_batches_for_messages_without_their_fields():
         run_pending(raise_errors=False)
     refusing = {line["subscription"] for line in lines if line["event"] == "batch.dead_lettered"}
     assert refusing >= {"price-history", "alert-matching", "analytics-rollup"}
-    assert [line for line in lines if line["event"] == "batch.halved"] == []
+    halving = {line["subscription"] for line in lines if line["event"] == "batch.halved"}
+    assert halving == set(), "Give the Route a `check` that raises PermanentError for what its handler refuses."
     assert set(DeadLetter.objects.values_list("cause", flat=True)) == {"permanent"}
     assert not Delivery.objects.exists()

@@ -42,5 +42,6 @@ def test_what_a_subscription_refuses_of_a_price_its_check_refuses_too() -> None:
     refused = set(DeadLetter.objects.values_list("subscription_name", flat=True))
     message = Message(1, 1, "evt_9f31", PRICE_CHANGED, "wn_4417", json.dumps(BODY), None, "2026-03-14T09:12:04Z", 1)
     takers = {name: route for name, route in load_routes().items() if PRICE_CHANGED in route.message_types}
-    assert refused == {name for name, route in takers.items() if foresees(route, message)}
+    foreseen = {name for name, route in takers.items() if foresees(route, message)}
+    assert refused == foreseen, "Give the Route a `check` that refuses what its handler refuses, and nothing else."
     assert {"price-history", "alert-matching", "analytics-rollup"} <= refused

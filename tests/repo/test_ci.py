@@ -36,7 +36,7 @@ def list_tests(name):
 def test_ci_runs_each_test_that_a_guarantee_names(tests_in_ci):
     named = {test for name in OF_GUARANTEES for test in list_tests(name)}
     assert named
-    assert named - tests_in_ci == set()
+    assert named - tests_in_ci == set(), "Mark these tests `promise`."
 
 
 def test_ci_runs_a_test_of_each_path_that_its_steps_name(tests_in_ci):

@@ -16,7 +16,9 @@ def find_imports_of_tests(source):
 
 def test_nothing_imports_from_a_test_file_or_a_conftest():
     found = {path: find_imports_of_tests(path.read_text()) for path in (ROOT / "tests").rglob("*.py")}
-    assert {path: statements for path, statements in found.items() if statements} == {}
+    assert {path: statements for path, statements in found.items() if statements} == {}, (
+        "Move what is imported to tests/helpers/."
+    )
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,7 @@ def test_only_major_versions_are_bounded(file: str) -> None:
         if requirement.name not in NARROW and bound.operator not in {">=", "!="}
         if bound.operator != "<" or len(Version(bound.version).release) > 1
     ]
-    assert too_narrow == []
+    assert too_narrow == [], "Bound only the major version, as in `>=2.3,<3`."
 
 
 def test_the_queue_holds_no_project_back_from_the_next_django() -> None:

@@ -22,7 +22,9 @@ READS_VARIABLE = re.compile(r'(?:\benv\.(?!refuse|finish)\w+|os\.environ\.get|_n
 
 
 def test_each_constant_has_a_meaning():
-    assert [constant.name for constant in settings_page.list_our_constants() if not constant.comment] == []
+    assert [constant.name for constant in settings_page.list_our_constants() if not constant.comment] == [], (
+        "Write a comment above each of these settings."
+    )
 
 
 @pytest.mark.parametrize("page", settings_page.LISTED, ids=lambda page: page.name)
@@ -34,7 +36,9 @@ def test_the_environment_variables_are_those_that_the_code_reads():
     ours = [path for path in SOURCE if path.is_relative_to(ROOT / "winecellar")]
     read = {name for path in ours for name in READS_VARIABLE.findall(path.read_text())}
     rows = re.findall(r"^\| (`.*?`) \|", PAGE.read_text().partition(settings_page.MARK)[0], re.MULTILINE)
-    assert set(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == read
+    assert set(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == read, (
+        "Give each variable a row in docs/hosting/settings.md."
+    )
 
 
 @pytest.mark.slow
@@ -44,8 +48,12 @@ def test_pages_name_only_settings_and_commands_that_exist():
     known = set(re.findall(r"\b[A-Z]+(?:_[A-Z]+)+\b", code))
     for page in PAGES:
         text = page.read_text()
-        assert set(re.findall(r"`(?:JOBS_)?([A-Z]+(?:_[A-Z]+)+)`", text)) <= known, page
-        assert set(re.findall(r"(?:manage\.py|winecellar manage) ([a-z_]+)", text)) <= {"help", *get_commands()}, page
+        assert set(re.findall(r"`(?:JOBS_)?([A-Z]+(?:_[A-Z]+)+)`", text)) <= known, (
+            f"{page} names a constant that no code has."
+        )
+        assert set(re.findall(r"(?:manage\.py|winecellar manage) ([a-z_]+)", text)) <= {"help", *get_commands()}, (
+            f"{page} names a command that does not exist."
+        )
 
 
 def anchors(page: Path) -> set[str]:
@@ -70,7 +78,9 @@ def test_the_index_links_to_every_page():
     linked = {manual / link for link in re.findall(r"\]\(([^)#]+)\)", (manual / "README.md").read_text())}
     pages = [page for page in PAGES if page.is_relative_to(manual) and page != manual / "README.md"]
     assert pages
-    assert [page for page in pages if page not in linked and page.parent not in linked] == []
+    assert [page for page in pages if page not in linked and page.parent not in linked] == [], (
+        "Link these pages from docs/README.md."
+    )
 
 
 @pytest.mark.slow

@@ -54,7 +54,7 @@ def test_no_migration_holds_up_or_breaks_the_previous_release() -> None:
     for migration, sql in collect_sql():
         allowed = {match["rule"] for match in ALLOWED.finditer(inspect.getsource(inspect.getmodule(migration)))}
         found += [f"{migration}: {each}" for each in complaints(sql) if each.rule not in allowed]
-    assert found == []
+    assert found == [], "Keep to “Rules for releases” in CONTRIBUTING.md, or add `# squawk: the-rule: why`."
 
 
 def test_a_migration_that_makes_an_index_beside_others_can_be_tried_again() -> None:
@@ -62,13 +62,15 @@ def test_a_migration_that_makes_an_index_beside_others_can_be_tried_again() -> N
     for migration in filter(can_run_on_a_live_site, MigrationLoader(None).disk_migrations.values()):
         statements = [each.sql for each in migration.operations if isinstance(each, RunSQL)]
         for name in (each.index.name for each in migration.operations if isinstance(each, AddIndexConcurrently)):
-            assert f"DROP INDEX CONCURRENTLY IF EXISTS {name}" in statements, migration
+            assert f"DROP INDEX CONCURRENTLY IF EXISTS {name}" in statements, f"Begin {migration} with this RunSQL."
 
 
 def test_only_released_migrations_are_squashed() -> None:
     """Squashed ones lock their tables, and are not checked. The previous release must have applied them already."""
     released = dumps.list_migrations(PREVIOUS_RELEASE)
-    assert {key for squash in MigrationLoader(None).replacements.values() for key in squash.replaces} <= released
+    assert {key for squash in MigrationLoader(None).replacements.values() for key in squash.replaces} <= released, (
+        "Squash only released migrations."
+    )
 
 
 def test_new_migrations_come_after_those_of_the_previous_release_by_name() -> None:
@@ -76,7 +78,9 @@ def test_new_migrations_come_after_those_of_the_previous_release_by_name() -> No
     released = dumps.list_migrations(PREVIOUS_RELEASE)
     latest = dict(sorted(released))
     new = MigrationLoader(None).disk_migrations.keys() - released
-    assert [(app, name) for app, name in new if name < latest.get(app, "")] == []
+    assert [(app, name) for app, name in new if name < latest.get(app, "")] == [], (
+        "Give the migration the next number of its app."
+    )
 
 
 @pytest.mark.parametrize(

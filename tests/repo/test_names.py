@@ -20,4 +20,6 @@ def test_no_two_classes_have_the_same_name() -> None:
                 for node in ast.parse(path.read_text()).body:
                     if isinstance(node, ast.ClassDef):
                         found[node.name].append(str(path.relative_to(ROOT)))
-    assert {name: paths for name, paths in found.items() if len(paths) > 1 and name not in SHARED} == {}
+    assert {name: paths for name, paths in found.items() if len(paths) > 1 and name not in SHARED} == {}, (
+        "Rename the new class."
+    )

@@ -29,7 +29,7 @@ ALLOWED = {
 def test_only_the_admin_and_the_upkeep_of_tables_name_a_partition() -> None:
     files = [path for app in APPS for pattern in ("*.py", "*.html") for path in (ROOT / app).rglob(pattern)]
     naming = [path for path in files if "migrations" not in path.parts and PARTITION.search(path.read_text())]
-    assert {str(path.relative_to(ROOT)) for path in naming} == ALLOWED
+    assert {str(path.relative_to(ROOT)) for path in naming} == ALLOWED, "Read offers through AnyOffer."
 
 
 @pytest.mark.parametrize(

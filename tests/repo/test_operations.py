@@ -29,8 +29,8 @@ ALARMS = [alarm for check in monitor.health_checks() for alarm in check.alarms]
 
 @pytest.mark.parametrize("alarm", ALARMS)
 def test_every_alarm_has_a_runbook_that_names_it(alarm: str) -> None:
-    assert (ROOT / runbook_path(alarm)).exists()
-    assert f"`{alarm}`" in runbook_text(alarm)
+    assert (ROOT / runbook_path(alarm)).exists(), "Write this runbook."
+    assert f"`{alarm}`" in runbook_text(alarm), "Name the alarm in its runbook, in backticks."
 
 
 @pytest.mark.parametrize("alarm", ALARMS)
@@ -41,7 +41,7 @@ def test_an_alarm_links_a_section_that_its_runbook_has(alarm: str) -> None:
 
 def test_the_manual_lists_every_runbook() -> None:
     listed = re.findall(r"([\w-]+)\.md\) \|", (ROOT / "docs/runbooks/README.md").read_text())
-    assert set(listed) == set(runbook_pages.list_titles())
+    assert set(listed) == set(runbook_pages.list_titles()), "Give each runbook a row in docs/runbooks/README.md."
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -103,14 +103,14 @@ def test_dashboard_and_rules_ask_only_for_metrics_that_are_exported_and_the_dash
     asked = {name: set(re.findall(r"\bjobs_\w+", text)) for name, text in expressions().items()}
     assert {name: names - exported for name, names in asked.items() if names - exported} == {}
     never = exported - set().union(*asked.values())
-    assert never == set(), "exported, and on no panel"
+    assert never == set(), "Give each metric a panel in docs/monitoring/dashboard.json."
 
 
 def test_every_exported_metric_has_a_sample_in_the_full_reading() -> None:
     text = prometheus.render_metrics(a_full_reading()).decode()
     families = set(re.findall(r"^# TYPE (\w+) ", text, re.MULTILINE))
     sampled = set(re.findall(r"^(jobs_\w+)[{ ]", text, re.MULTILINE))
-    assert families == sampled
+    assert families == sampled, "Give each metric a value in `a_full_reading`."
 
 
 def test_the_rules_are_those_that_the_list_of_alarms_generates() -> None:

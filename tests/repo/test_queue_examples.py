@@ -33,4 +33,4 @@ def exists(name: str) -> bool:
 def test_the_examples_parse_and_import_only_what_the_queue_has() -> None:
     ours = [(page.name, name) for page in PAGES for name in imported_names(page) if re.match(r"jobs\b", name)]
     assert ("scheduled-jobs.md", "jobs.scheduler.job:Job") in ours
-    assert [(page, name) for page, name in ours if not exists(name)] == []
+    assert [(page, name) for page, name in ours if not exists(name)] == [], "Correct the imports of these examples."

@@ -67,8 +67,10 @@ def can_import(module: str, name: str) -> bool:
 
 def test_each_block_names_a_file_that_exists_or_that_a_recipe_creates() -> None:
     assert len(BLOCKS) > 20
-    assert [block.source for block in BLOCKS if not block.path] == []
-    assert [block.path for block in BLOCKS if (ROOT / block.path).exists() == (block.module in NEW_MODULES)] == []
+    assert [block.source for block in BLOCKS if not block.path] == [], "Begin each block with `# path/of/its/file.py`."
+    assert [block.path for block in BLOCKS if (ROOT / block.path).exists() == (block.module in NEW_MODULES)] == [], (
+        "Correct the path, or write `(new)` after a file that the recipe creates."
+    )
 
 
 @pytest.mark.filterwarnings("error:.* is a name of an earlier release:DeprecationWarning")

@@ -55,7 +55,9 @@ def test_templates_and_labels_are_in_british_english():
             found[path] = american_words(template_text(path.read_text()))
         elif path.suffix == ".py" and "migrations" not in path.parts and AMERICAN.search(source := path.read_text()):
             found[path] = american_words(python_text(source))
-    assert {str(path.relative_to(ROOT)): words for path, words in found.items() if words} == {}
+    assert {str(path.relative_to(ROOT)): words for path, words in found.items() if words} == {}, (
+        "Write these words in British English."
+    )
 
 
 @pytest.mark.parametrize(

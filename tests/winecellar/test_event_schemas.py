@@ -97,7 +97,8 @@ def test_availability_schemas_match_what_is_published_and_parsed(
 
 def test_every_subscribed_message_type_has_a_schema() -> None:
     types = {type_ for route in load_routes().values() for type_ in route.message_types}
-    assert {type_ for type_ in types if not is_task(type_)} == set(MESSAGES)  # a task's function says what it takes
+    subscribed = {type_ for type_ in types if not is_task(type_)}  # a task's function says what it takes
+    assert subscribed == set(MESSAGES), "Give each type a Route, and a schema in winecellar/event_schemas.py."
 
 
 # --- What the schema says is what the code reads ---------------------------------------------------------------
