@@ -44,10 +44,10 @@ BLOCKS = [read_block(source) for source in re.findall(r"^```python\n(.*?)^```", 
 NEW_MODULES = {block.module for block in BLOCKS if block.is_new}
 
 
-def names_defined_in(module: str) -> set[str]:
-    """Returns the top-level names that the recipes give a module."""
+def names_defined_in(source: str) -> set[str]:
+    """Returns the top-level names of functions, classes and constants."""
     names = set()
-    for node in (node for block in BLOCKS if block.module == module for node in ast.parse(block.source).body):
+    for node in ast.parse(source).body:
         match node:
             case ast.FunctionDef(name=name) | ast.ClassDef(name=name):
                 names.add(name)
@@ -60,7 +60,7 @@ def can_import(module: str, name: str) -> bool:
     if (module, name) in ADDED_BY_THE_READER or f"{module}.{name}" in NEW_MODULES:
         return True
     if module in NEW_MODULES:
-        return name in names_defined_in(module)
+        return any(name in names_defined_in(block.source) for block in BLOCKS if block.module == module)
     found = import_module(module)
     return hasattr(found, name) or (hasattr(found, "__path__") and find_spec(f"{module}.{name}") is not None)
 
@@ -68,9 +68,18 @@ def can_import(module: str, name: str) -> bool:
 def test_each_block_names_a_file_that_exists_or_that_a_recipe_creates() -> None:
     assert len(BLOCKS) > 20
     assert [block.source for block in BLOCKS if not block.path] == [], "Begin each block with `# path/of/its/file.py`."
-    assert [block.path for block in BLOCKS if (ROOT / block.path).exists() == (block.module in NEW_MODULES)] == [], (
-        "Correct the path, or write `(new)` after a file that the recipe creates."
-    )
+    missing = [block.path for block in BLOCKS if block.module not in NEW_MODULES and not (ROOT / block.path).exists()]
+    assert missing == [], "Correct the path, or write `(new)` after a file that the recipe creates."
+
+
+def test_no_recipe_creates_a_file_that_exists_with_other_code() -> None:
+    """A reader who has followed the recipe has the file, with the recipe's code."""
+    taken = []
+    for block in BLOCKS:
+        file = ROOT / block.path
+        if block.is_new and file.exists() and not names_defined_in(block.source) <= names_defined_in(file.read_text()):
+            taken.append(block.path)
+    assert taken == [], "Give the recipe's file another name."
 
 
 @pytest.mark.filterwarnings("error:.* is a name of an earlier release:DeprecationWarning")
