@@ -21,6 +21,8 @@ from jobs.incidents import monitor
 from jobs.incidents.emails import compose_email
 from jobs.models import DeadLetter, Incident
 from jobs.models.dead_letters import Redrive
+from jobs.subscriptions import load_routes
+from pricing.events import PRICE_CHANGED
 from pricing.models import Merchant, PriceHistory
 from winecellar import embedded_postgres
 from winecellar.demo.data.catalogue import OPERATOR
@@ -33,7 +35,8 @@ from winecellar.demo.runner.startup import HOST, NotReadyError, SiteStarter
 STEP_SECONDS = 90.0
 ON_CALL = "price-pipeline on-call"
 SELECTED = ("--origin", "mch_082")
-FAILING = ("price-history", "alert-matching", "analytics-rollup")  # the subscriptions that check prices
+# The subscriptions that check prices.
+FAILING = [name for name, route in load_routes().items() if PRICE_CHANGED in route.subscribed_types and route.check]
 
 
 class FailedError(Exception):
