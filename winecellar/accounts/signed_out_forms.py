@@ -43,9 +43,10 @@ def _find_page_after_sign_in(response: HttpResponse) -> str:
     A form that has worked can end on the sign-in page too, but names no such page.
     """
     location = urlsplit(response.get("Location", ""))
-    if location.path not in map(reverse, SIGN_IN_ROUTES):
-        return ""
-    return parse_qs(location.query).get(REDIRECT_FIELD_NAME, [""])[0]
+    next_page = parse_qs(location.query).get(REDIRECT_FIELD_NAME, [""])[0]
+    if next_page and location.path in map(reverse, SIGN_IN_ROUTES):
+        return next_page
+    return ""
 
 
 def _find_form_page(request: HttpRequest) -> str:
