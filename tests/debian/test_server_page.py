@@ -18,7 +18,9 @@ from tempfile import mkdtemp
 
 import pytest
 
+from jobs.default_settings import INCIDENT_CLOSES_AFTER
 from tests.helpers.processes.running import children
+from tests.helpers.time_limits import WAIT_TIMEOUT
 from tests.helpers.waiting import wait_until
 from tests.released import PREVIOUS_RELEASE
 from winecellar.embedded_postgres import ROOT, data_folder
@@ -216,7 +218,10 @@ def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(ma
     assert "Restored" in machine.run(steps["Restore"])
     assert machine.ask("SELECT price_usd FROM pricing_offer") == ["154.00"]
     assert machine.ask("SELECT DISTINCT outcome FROM jobs_run WHERE job = 'backup'") == ["ran"]
-    wait_until(lambda: not problems(machine), what=f"the doctor is content: {problems(machine)}")
+    # The backup has a worker's last heartbeat. If the restore was slow, that opens an incident, which has to close.
+    wait_until(lambda: all("no-worker" in line for line in problems(machine)), what=f"an end of {problems(machine)}")
+    seconds_to_close = INCIDENT_CLOSES_AFTER.total_seconds() + WAIT_TIMEOUT
+    wait_until(lambda: not problems(machine), seconds=seconds_to_close, what="the incident no-worker closes")
     assert re.search(r"ok +statistics", machine.run("winecellar manage doctor"))
 
 
