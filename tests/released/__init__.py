@@ -13,6 +13,7 @@ RELEASES = [
     "0b39d585",
     "fd18c854",
     "ae1b4f3a",
+    "7e3a12c6",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

@@ -261,7 +261,7 @@ from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.models import Bottle
 from winecellar.deployment.doctor import schema
 
-bottle = Bottle.objects.get(pk=24)
+bottle = Bottle.objects.get(pk=21)
 bottle.consumptions.create(cellar=bottle.cellar, quantity=1, on=timezone.now().date())
 bottle.delete()
 Wine.objects.create(id="wn_unused", name="Unused").delete()
@@ -279,11 +279,8 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column entered_price of pricing_listing. "
-        "This code does not know the column handle of pricing_listing. "
-        "This code does not know the column shown_price of pricing_listing. "
-        "This code does not know the column system_id of pricing_listing. "
-        "This code does not know the column asked_at of pricing_pricesource.",
+        "This code does not know the column sort_owner_id of alerts_notification. "
+        "This code does not know the column sort_wine_id of alerts_notification.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
@@ -304,22 +301,22 @@ from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
-WINES = ("wn_6ec45235d603", "wn_5dd1eb892dd0", "wn_df401498aa61")
+WINES = ("wn_f96245882efb", "wn_38c5e0052629", "wn_52ea35b44976")
 
 def watch():
     Alert.objects.filter(wine__in=WINES).delete()
     now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(46), "currency": "USD"}
     bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
-    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("brisemont")), now=now)
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("valdirosa")), now=now)
     wine = Wine.objects.get(pk=WINES[1])
     create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1401")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1501")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1401")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1501")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
@@ -333,7 +330,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Verdalba" in email.body for email in mail.outbox)
+    assert not any("Tussock" in email.body for email in mail.outbox)
 """
 
 
@@ -349,7 +346,7 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     for release in releases:
         code = release.manage("shell", "-v", "0", "-c", "import alerts; print(alerts.__file__)")
         assert Path(code) == release.folder / "alerts/__init__.py", "each release runs its own code"
-    assert run(before, "watch(); finish(); send(44)") == ["emails: 18"]
+    assert run(before, "watch(); finish(); send(44)") == ["emails: 33 66"]
     assert run(after, "finish(); send(42); finish()") == ["emails: 44 44", "emails:"]
     before.manage("migrate", "-v", "0")  # as when an old host restarts
     run(before, "send(30)")
