@@ -113,6 +113,7 @@ class Week:
     """The content of a digest. Each list has the first few entries. `fired_count` and `drop_count` count all of them.
 
     `notifications` are the ids of those that it covers. None if a stored week does not say.
+    `surplus_count` is the part of `fired_count` that is not among these (surplus.py).
     `drink` and `overdue` have the lines of a DrinkReminder, for those who want to be reminded.
     `by_usual_prices`: wines are reduced from their usual prices. Older weeks have the prices of a week before.
     """
@@ -130,6 +131,12 @@ class Week:
     new: list[NewsLine] = field(default_factory=list)
     reduced: list[NewsLine] = field(default_factory=list)
     by_usual_prices: bool = True
+    surplus_count: int = 0
+
+    @property
+    def unnamed_count(self) -> int:
+        """Returns how many wines have met an alert, but have no line."""
+        return max(self.fired_count - len(self.fired), 0)
 
     @property
     def before_label(self) -> str:
@@ -239,4 +246,5 @@ def from_json(stored: dict[str, Any]) -> Week:
         new=[NewsLine(**load(entry)) for entry in stored.get("new", [])],
         reduced=[NewsLine(**load(entry)) for entry in stored.get("reduced", [])],
         by_usual_prices=stored.get("by_usual_prices", False),
+        surplus_count=stored.get("surplus_count", 0),
     )

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager
 from datetime import date, datetime, time
 from decimal import Decimal
 from typing import Any
@@ -24,6 +23,7 @@ from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import WeeksNews, find_own_news
 from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_alerts_drops, find_close, load_fired_alerts
+from alerts.deliver.digest.surplus import Fenced, is_fresh_surplus, settle_surplus
 from alerts.eligibility import gets_alert_emails, gets_digests
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
@@ -39,7 +39,6 @@ ROWS_AT_ONCE = 2_500  # each of a chunk's alerts, notifications and wines in the
 CellarValue = tuple[str, Decimal, Decimal | None]  # currency, value, and value a week ago
 LoadCellarValues = Callable[..., Mapping[int, CellarValue]]  # takes user ids and `on`, a day
 LoadDrinkReminders = Callable[[Sequence[int]], Mapping[int, content.DrinkReminder]]  # takes user ids
-Fenced = Callable[[], AbstractContextManager[Any]]
 
 
 def run(run: Run, *, cellar_values: LoadCellarValues, drinks: LoadDrinkReminders) -> None:
@@ -68,6 +67,8 @@ def make_digests(
     people = get_user_model().objects.order_by("pk")
     with fenced():
         week, _ = DigestWeek.objects.get_or_create(monday=monday)
+    readers = people.filter(gets_digests(), pk__gt=week.done_to)
+    settle_surplus(_select_notifications(slot).filter(alert__user__in=readers), fenced)
     done, total, created = people.filter(pk__lte=week.done_to).count(), people.count(), 0
     while True:
         with fenced():
@@ -102,7 +103,8 @@ def _select_alerts() -> QuerySet[Alert]:
 
 
 def _select_notifications(slot: datetime) -> QuerySet[Notification]:
-    return Notification.objects.filter(Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED), created_at__lt=slot)
+    reported = Notification.objects.filter(report_after=None, created_at__lt=slot)
+    return reported.filter(Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED))
 
 
 def _shorten(user_ids: list[int], rows: QuerySet[Any], *, owner: str) -> list[int]:
@@ -169,6 +171,7 @@ def run_daily(run: Run) -> None:
         people = daily.filter(time_zone__in=due).order_by("pk")
         if day.weekday() == MONDAY:
             people = people.exclude(gets_digests())
+        settle_surplus(Notification.objects.filter(alert__user__in=people.exclude(digests__monday=day)), run.fenced)
         last = 0
         while chunk := list(people.filter(pk__gt=last).values_list("pk", flat=True)[: settings.DIGEST_CHUNK]):
             chunk = _shorten(chunk, Notification.objects.filter(state=COLLECTED), owner="alert__user")
@@ -181,7 +184,8 @@ def run_daily(run: Run) -> None:
 def create_summaries(user_ids: list[int], *, day: date, now: datetime) -> int:
     """Creates a summary for each of these people with alerts that wait for one. Returns their number."""
     known = Digest.objects.filter(user__in=user_ids, monday=day).values_list("user_id", flat=True)
-    waiting = Notification.objects.filter(alert__user__in=set(user_ids) - set(known), state=COLLECTED)
+    of_people = Notification.objects.filter(alert__user__in=set(user_ids) - set(known))
+    waiting = of_people.filter(Q(state=COLLECTED) | is_fresh_surplus(now))
     digests = Digest.objects.bulk_create(
         Digest(user_id=pk, monday=day, days=1, facts=content.to_json(fired.add_to(content.Week())), created_at=now)
         for pk, fired in load_fired_alerts(waiting, now=now).items()

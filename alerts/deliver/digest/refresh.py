@@ -16,7 +16,7 @@ from django.conf import settings
 from django.db.models import Q, QuerySet
 
 from alerts.cover.offers import AlertOffers
-from alerts.deliver.digest import content
+from alerts.deliver.digest import content, surplus
 from alerts.deliver.digest.news import CurrentNews
 from alerts.deliver.price_check import check_prices, find_met
 from alerts.deliver.same_offers import ReportedOffer, offer_of
@@ -30,26 +30,31 @@ from pricing.shopper import Shopper
 from pricing.times import ALWAYS
 
 COLLECTED = Notification.State.COLLECTED
+UNSENT_LINES = 25  # of alerts that were in no other email
 
 
 @dataclass
 class FiredAlerts:
-    """A person's alerts that are met now, the last to fire first, and the ids of their notifications.
+    """A person's alerts that are met now, in the order of their lines, and the ids of their notifications.
 
     `is_only_email`: some of them were in no email yet. `has_more_wines`: they have found more than they name.
+    `surplus_count`: the number of further wines, whose notifications were not loaded.
     """
 
     alerts: list[content.SentAlert] = field(default_factory=list)
     notifications: list[int] = field(default_factory=list)
     is_only_email: bool = False
     has_more_wines: bool = False
+    surplus_count: int = 0
 
     def add_to(self, week: content.Week) -> content.Week:
-        lines = self.alerts if self.is_only_email else self.alerts[: settings.DIGEST_LINES]
+        line_count = UNSENT_LINES if self.is_only_email else settings.DIGEST_LINES
+        surplus_count = week.surplus_count + self.surplus_count if self.alerts else 0
         return replace(
             week,
-            fired=lines,
-            fired_count=len(self.alerts),
+            fired=self.alerts[:line_count],
+            fired_count=len(self.alerts) + surplus_count,
+            surplus_count=surplus_count,
             notifications=self.notifications,
             has_more_wines=self.has_more_wines,
         )
@@ -59,7 +64,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     """Returns the alerts of these notifications that are still met, by user, with current prices."""
     # A collected notification with an open attempt may have been sent in another summary.
     available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
-    rows = list(available.select_related("alert__wine", "vintage").order_by("-created_at", "-pk"))
+    rows, surplus_counts = surplus.load_first(available)
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     decided_prices = {row.pk: row.new_price for row in rows}
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
@@ -69,6 +74,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
         of_person.notifications.append(row.pk)
         of_person.is_only_email |= row.state == COLLECTED
         of_person.has_more_wines |= row.more_wines > 0
+        of_person.surplus_count = surplus_counts.get(row.alert.user_id, 0)
         if (row.alert.user_id, offer_of(row)) not in listed:
             listed.add((row.alert.user_id, offer_of(row)))
             of_person.alerts.append(_make_line(row, decided_price=decided_prices[row.pk]))

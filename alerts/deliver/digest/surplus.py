@@ -1,0 +1,82 @@
+"""Limits the notifications that a person's summary loads and checks. It only counts the wines of the others."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from datetime import datetime, timedelta
+from typing import Any
+
+from django.db.models import Count, Q, QuerySet, Window
+from django.db.models.functions import Coalesce, RowNumber
+from django.utils import timezone
+
+from alerts.deliver.price_check import check_prices
+from alerts.models import Notification
+
+State = Notification.State
+Fenced = Callable[[], AbstractContextManager[Any]]
+
+NOTIFICATIONS_PER_SUMMARY = 500
+ONLY_COUNTED = "Your summary has too many wines to name this one."
+LONGEST_RUN = timedelta(hours=3)  # of the job that settles a surplus and then creates its summary, with its retries
+NEWEST_FIRST = ("-created_at", "-pk")
+
+
+def load_first(notifications: QuerySet[Notification]) -> tuple[list[Notification], dict[int, int]]:
+    """Returns each person's first notifications, and by person the number of wines that only their surplus has."""
+    crowded_ids = _find_people_with_surplus(notifications)
+    rows = list(_with_wines(_in_turns(notifications.exclude(alert__user__in=crowded_ids))))
+    surplus_counts = {}
+    for user_id in crowded_ids:
+        of_person = notifications.filter(alert__user=user_id)
+        first = list(_with_wines(_in_turns(of_person))[:NOTIFICATIONS_PER_SUMMARY])
+        wine_count = of_person.order_by().values_list(Coalesce("vintage", "alert__wine")).distinct().count()
+        surplus_counts[user_id] = wine_count - len({row.wine_id for row in first})
+        rows += first
+    return rows, surplus_counts
+
+
+def settle_surplus(notifications: QuerySet[Notification], fenced: Fenced) -> None:
+    """Leaves each person as many collected notifications as a summary takes, so that the others wait for no later one.
+
+    Checks their prices in chunks, each in a transaction, so only those that still hold stay or count.
+    """
+    collected = notifications.filter(state=State.COLLECTED, open_attempts=0)
+    for user_id in _find_people_with_surplus(collected):
+        ids = list(_in_turns(collected.filter(alert__user=user_id)).values_list("pk", flat=True))
+        room = NOTIFICATIONS_PER_SUMMARY
+        for start in range(0, len(ids), NOTIFICATIONS_PER_SUMMARY):
+            with fenced():
+                room -= _settle_chunk(ids[start : start + NOTIFICATIONS_PER_SUMMARY], room=room, now=timezone.now())
+
+
+def _settle_chunk(ids: list[int], *, room: int, now: datetime) -> int:
+    """Keeps as many of those that still hold as there is room for, and returns their number."""
+    collected = Notification.objects.filter(state=State.COLLECTED, open_attempts=0)
+    rows = _with_wines(collected).in_bulk(ids)
+    outdated = check_prices(rows.values(), by_email=True, now=now)
+    holding_ids = [pk for pk in ids if pk in rows and pk not in outdated]
+    collected.filter(pk__in=holding_ids[room:]).update(state=State.UNWANTED, unsent_reason=ONLY_COUNTED, settled_at=now)
+    return min(len(holding_ids), room)
+
+
+def is_fresh_surplus(now: datetime) -> Q:
+    """Selects the notifications that were settled for the summary that is being created."""
+    return Q(unsent_reason=ONLY_COUNTED, settled_at__gt=now - LONGEST_RUN)
+
+
+def _find_people_with_surplus(notifications: QuerySet[Notification]) -> list[int]:
+    counts = notifications.order_by().values("alert__user").annotate(count=Count("*"))
+    return list(counts.filter(count__gt=NOTIFICATIONS_PER_SUMMARY).values_list("alert__user", flat=True))
+
+
+def _in_turns(notifications: QuerySet[Notification]) -> QuerySet[Notification]:
+    """Takes the newest of each alert in turn, so that a broad search hides no other. Unsent ones come first."""
+    turn = Window(RowNumber(), partition_by="alert", order_by=NEWEST_FIRST)
+    ranked = notifications.alias(is_collected=Q(state=State.COLLECTED), turn=turn)
+    return ranked.order_by("-is_collected", "turn", *NEWEST_FIRST)
+
+
+def _with_wines(notifications: QuerySet[Notification]) -> QuerySet[Notification]:
+    return notifications.select_related("alert__wine", "vintage")
