@@ -13,6 +13,7 @@ from alerts.eligibility import gets_alert_emails
 from alerts.matching import rechecks
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
 from alerts.pasted.scheduled_jobs import stop_unwatched_pages
+from alerts.report import waiting
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks, delete_first
 from jobs.scheduler.job import Run
@@ -28,9 +29,11 @@ PENDING_KEPT = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS + 
 def end_snoozes(run: Run) -> None:
     """Checks alerts whose snooze has ended, and news that was held back.
 
-    Also checks the alerts for searches after an upgrade that has changed how words are indexed.
+    Also checks the alerts for searches after an upgrade that has changed how words are indexed, and asks again for
+    reports whose command has become a dead letter.
     """
     chunks = Chunks(run)
+    chunks.once(waiting.request_all_reports, of="shops with news to report")
     chunks.repeat(lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
     chunks.repeat(lambda: services.recheck_held_back(now=database.now()), of="alerts checked again")
     chunks.repeat(lambda: rechecks.recheck_held_back_wines(now=database.now()), of="wines checked again")

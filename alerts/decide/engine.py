@@ -7,7 +7,7 @@ reads their offers only then, so that no alert is decided by older offers than t
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
 
@@ -24,6 +24,8 @@ from alerts.decide.store import DecisionWriter, NewNotification
 from alerts.decide.triggers import Occasion, Trigger
 from alerts.decide.watches import Watch, load_watches
 from jobs.lib.database import pipelined
+
+PAIRS_AT_ONCE = 10_000  # of an alert and a wine
 
 
 def load_repeat_rules() -> RepeatRules:
@@ -42,10 +44,28 @@ def decide_on_alerts(
         (trigger.offer.lapsed_at for trigger in triggers if trigger.offer and trigger.offer.lapsed_at), default=None
     )
     with pipelined():
-        for alerts in lock_alerts(alert_ids, now=now, created_since=first_lapse):
-            wine_ids = {wine_id for alert in alerts for wine_id in alert.wine_ids(wines)}
-            notifications += _decide_on_chunk(alerts, wines, load_market(wine_ids, triggers, now=now))
+        for locked in lock_alerts(alert_ids, now=now, created_since=first_lapse):
+            for alerts in _split_by_pairs(locked, wines):
+                wine_ids = {wine_id for alert in alerts for wine_id in alert.wine_ids(wines)}
+                notifications += _decide_on_chunk(alerts, wines, load_market(wine_ids, triggers, now=now))
     return notifications
+
+
+def _split_by_pairs(alerts: Sequence[LockedAlert], wines: AlertWines) -> Iterator[list[LockedAlert]]:
+    """Yields chunks of about PAIRS_AT_ONCE, since each of many searches can cover all wines of a batch.
+
+    That limits the memory, and between two chunks the worker can give up a slow batch for a smaller one.
+    """
+    chunk: list[LockedAlert] = []
+    pair_count = 0
+    for alert in alerts:
+        chunk.append(alert)
+        pair_count += len(alert.wine_ids(wines))
+        if pair_count >= PAIRS_AT_ONCE:
+            yield chunk
+            chunk, pair_count = [], 0
+    if chunk:
+        yield chunk
 
 
 def _decide_on_chunk(alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket) -> list[NewNotification]:

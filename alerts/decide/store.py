@@ -36,19 +36,18 @@ NOTIFICATIONS = """
 WITH notification AS (
 INSERT INTO alerts_notification (alert_id, event_id, state, currency, old_price, new_price, target, reason,
                                  merchant_name, occurred_at, created_at, was_fired, previous_price, previous_at,
-                                 offer, vintage_id, is_found_wine)
+                                 offer, vintage_id, is_found_wine, sort_owner_id, sort_wine_id)
 SELECT alert_id, event_id, 'queued', currency, old_price, price, target, reason, merchant_name, occurred_at, %(now)s,
-       was_fired, previous_price, previous_at, offer, vintage_id, is_found_wine IS TRUE
+       was_fired, previous_price, previous_at, offer, vintage_id, is_found_wine IS TRUE,
+       own.user_id, coalesce(vintage_id, own.wine_id)
 FROM jsonb_to_recordset(%(decisions)s::jsonb) AS decision (
     alerts bigint[], event_id text, old_price numeric, price numeric, reason text,
     merchant_name text, occurred_at timestamptz, was_fired boolean, previous_price numeric, previous_at timestamptz,
     offer jsonb, vintage_id text, is_found_wine boolean),
     unnest(decision.alerts) AS alert_id,
-    LATERAL (SELECT currency, target FROM alerts_alert WHERE id = alert_id OFFSET 0) own
-RETURNING id, alert_id, event_id)
-SELECT notification.id, notification.alert_id, notification.event_id,
-       (SELECT user_id FROM alerts_alert WHERE id = notification.alert_id)
-FROM notification ORDER BY notification.alert_id, notification.id
+    LATERAL (SELECT currency, target, user_id, wine_id FROM alerts_alert WHERE id = alert_id OFFSET 0) own
+RETURNING id, alert_id, event_id, sort_owner_id)
+SELECT * FROM notification ORDER BY alert_id, id
 """
 
 

@@ -18,7 +18,8 @@ from alerts.decide.candidates import find_alerts
 from alerts.decide.engine import decide_on_alerts
 from alerts.decide.triggers import Trigger, read_trigger
 from alerts.report.commands import EventAttributes
-from alerts.report.gathering import report_checked, report_due, report_new
+from alerts.report.gathering import report_new
+from alerts.report.waiting import request_all_reports, request_unfinished_reports
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
 from pricing.events import is_part_of_list
@@ -27,17 +28,16 @@ from pricing.events import is_part_of_list
 @gc_disabled()
 def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
-    merchant_ids = _decide_and_report(messages, timezone.now())
+    _decide_and_report(messages, timezone.now())
     # News from a price list waits for the end of that list, which this batch may have reached.
-    report_due(now=timezone.now(), requested_ids=merchant_ids)
+    request_unfinished_reports()
 
 
-def _decide_and_report(messages: Sequence[Message], now: datetime) -> set[str]:
-    """Decides about the alerts and reports their news. Returns the merchants for whom it has queued a report."""
+def _decide_and_report(messages: Sequence[Message], now: datetime) -> None:
     triggers = [read_trigger(message) for message in messages]
     cover = alerts_covering({trigger.wine_id for trigger in triggers})
     if not cover.wine_ids:
-        return set()
+        return
     triggers = [trigger for trigger in triggers if trigger.wine_id in cover.wine_ids]
 
     # A trigger names either a wine whose offers have changed, or an alert that was created or edited.
@@ -48,9 +48,9 @@ def _decide_and_report(messages: Sequence[Message], now: datetime) -> set[str]:
 
     attributes = {message.event_id: message.attributes for message in messages}
     single_ids = {trigger.event_id for trigger in triggers if _is_single(trigger, cover, attributes)}
-    merchant_ids = report_new(notifications, attributes, single_ids=single_ids, now=now)
-    report_checked(changed_alert_ids & cover.by_alert.keys())
-    return merchant_ids
+    report_new(notifications, attributes, single_ids=single_ids, now=now)
+    if changed_alert_ids & cover.by_alert.keys():  # their news has waited for this check
+        request_all_reports()
 
 
 def _is_single(trigger: Trigger, cover: Cover, attributes: EventAttributes) -> bool:

@@ -20,13 +20,14 @@ from alerts.eligibility import has_confirmed_address
 from alerts.events import CHECK_SEARCH, check_search_command
 from alerts.matching.rechecks import decide_and_report
 from alerts.models import Alert, AlertMatch, Decision, SearchKey
-from alerts.report.gathering import report_checked
+from alerts.report.waiting import request_all_reports
 from jobs.messages import Message
 from jobs.outbox import publish
 from pricing.events import WINE_INDEXED, WINE_REINDEXED
 from pricing.search.announcements import announce_noted
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
+WINES_PER_BATCH = 2_000  # of all its checks together; further commands go to the end of the queue
 
 
 def check(message: Message) -> None:
@@ -55,7 +56,7 @@ def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
     active_ids = _lock_active(wines.keys() | checked_ids, now) if checks else set()
     covered_ids = set().union(*wines.values())
     triggers = [read_trigger(message) for message in of_wines if message.key in covered_ids]
-    decide_and_report(triggers, wines, {message.event_id: message.attributes for message in of_wines}, now=now)
+    decide_and_report(triggers, wines, now=now)
     if commands := [command for command in checks if command.number("alert_id") in active_ids]:
         _check_searches(commands, now)
 
@@ -70,20 +71,27 @@ def _lock_active(ids: Collection[int], now: datetime) -> set[int]:
 def _check_searches(commands: Sequence[Message], now: datetime) -> None:
     """Compares new, changed and resumed alerts with the next wines that they cover."""
     alerts = Alert.objects.in_bulk({command.number("alert_id") for command in commands})
-    save_keys(list(alerts.values()))  # some commands were queued without them
     wines: dict[int, set[str]] = defaultdict(set)
     triggers: dict[int, Trigger] = {}
     finished: dict[int, str] = {}
+    postponed, continued = [], []
     for command in commands:
         alert = alerts[command.number("alert_id")]
-        wine_ids = list_covered(alert.saved_search, limit=WINES_PER_CHECK, after=str(command.body.get("after", "")))
+        after = str(command.body.get("after", ""))
+        if sum(map(len, wines.values())) >= WINES_PER_BATCH:
+            postponed.append(check_search_command(alert.pk, after=after))
+            continue
+        wine_ids = list_covered(alert.saved_search, limit=WINES_PER_CHECK, after=after)
         wines[alert.pk].update(wine_ids)
         triggers[alert.pk] = Trigger(command.event_id, Occasion.CHECK, alert_id=alert.pk)
         if len(wine_ids) == WINES_PER_CHECK:
-            publish([check_search_command(alert.pk, after=wine_ids[-1])])
+            continued.append(check_search_command(alert.pk, after=wine_ids[-1]))
         else:
             finished[alert.pk] = command.event_id
-    decide_and_report(list(triggers.values()), {pk: tuple(sorted(ids)) for pk, ids in wines.items()}, {}, now=now)
+
+    publish(postponed + continued)
+    save_keys([alerts[pk] for pk in wines])  # some commands were queued without them
+    decide_and_report(list(triggers.values()), {pk: tuple(sorted(ids)) for pk, ids in wines.items()}, now=now)
     _finish_checks(finished, now)
 
 
@@ -105,4 +113,5 @@ def _finish_checks(event_ids: Mapping[int, str], now: datetime) -> None:
         for alert in Alert.objects.filter(pk__in=event_ids).annotate(met=met)
     ]
     Decision.objects.bulk_create(decisions, ignore_conflicts=True)
-    report_checked(event_ids.keys())
+    if event_ids:
+        request_all_reports()

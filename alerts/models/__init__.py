@@ -7,6 +7,7 @@ from alerts.models.emails import EmailPreference, Suppression, UnsubscribeKey
 from alerts.models.fields import OFFER_FACTS, money
 from alerts.models.notifications import Decision, Notification
 from alerts.models.older_releases import BaseSeenPrice, SeenPrice, SeenSpecialPrice, UnsearchedEvent
+from alerts.models.reports import ReportDraft
 from alerts.models.requests import PageRequest, PendingAlert
 
 __all__ = [
@@ -28,6 +29,7 @@ __all__ = [
     "Notification",
     "PageRequest",
     "PendingAlert",
+    "ReportDraft",
     "SearchKey",
     "SeenPrice",
     "SeenSpecialPrice",

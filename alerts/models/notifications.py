@@ -97,6 +97,9 @@ class Notification(models.Model):
     awaited_merchant_id = models.TextField(
         blank=True, default="", db_default="", help_text="The merchant for whose whole list the report waits."
     )
+    # Its alert's owner and its wine when it was created, by which an index sorts the waiting ones. Old rows lack them.
+    sort_owner_id = models.BigIntegerField(default=0, db_default=0)
+    sort_wine_id = models.TextField(blank=True, default="", db_default="")
     occurred_at = models.DateTimeField()
     created_at = models.DateTimeField(db_default=Now())
     open_attempts = models.PositiveSmallIntegerField(
@@ -125,7 +128,19 @@ class Notification(models.Model):
         indexes = (
             # Pages show the number of unread notifications.
             models.Index(name="alerts_notification_unread", fields=["alert"], condition=Q(read_at=None)),
+            # Remove after 0.10.0: 0.9.0 reads this index.
             models.Index(name="alerts_notification_waiting", fields=["alert"], condition=Q(report_after__isnull=False)),
+            # Reports find the alerts that are due, and then take each owner's wines in order (report/store.py).
+            models.Index(
+                name="alerts_notification_due",
+                fields=["awaited_merchant_id", "alert", "report_after"],
+                condition=Q(report_after__isnull=False),
+            ),
+            models.Index(
+                name="alerts_notification_sorted",
+                fields=["awaited_merchant_id", "sort_owner_id", "sort_wine_id"],
+                condition=Q(report_after__isnull=False),
+            ),
         )
         constraints = (
             models.UniqueConstraint(name="alerts_notification_identity", fields=["alert", "event_id"]),

@@ -1,59 +1,57 @@
-"""Puts the best wines of a report first. An alert's further wines are only counted, and listed on the site."""
+"""Puts the best wines of a report first. An alert's further wines are only counted, and listed on the site. Pure."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping
+from datetime import datetime
 from decimal import Decimal
 from itertools import zip_longest
+from typing import NamedTuple
 
-from alerts.models import Notification
-from alerts.report.commands import PersonsReport
 from pricing.names.bottle_sizes import BOTTLE_ML
 
 WINES_PER_ALERT = 10  # of one report
+# A report with so many notifications takes no further turn. Its email checks the price of each.
+ENOUGH_NOTIFICATIONS = 2_500
 
 
-def choose_wines(notifications: Sequence[Notification]) -> list[PersonsReport]:
-    """Returns a report for each person. Deletes the notifications that are in none."""
-    by_person: dict[int, list[Notification]] = defaultdict(list)
-    for row in sorted(notifications, key=_rank):
-        by_person[row.alert.user_id].append(row)
-    reports = []
-    by_counts: dict[tuple[int, int], list[int]] = defaultdict(list)
-    for user_id, rows in by_person.items():
-        chosen = _choose_best(rows)
-        total, named = _count_wines(rows), _count_wines(chosen)
-        reports.append(PersonsReport(user_id, chosen, is_list=total > 1))
-        if total > 1:
-            by_counts[total - 1, total - named] += [row.pk for row in chosen]
-    for (other_wines, more_wines), ids in by_counts.items():
-        Notification.objects.filter(pk__in=ids).update(other_wines=other_wines, more_wines=more_wines)
-    chosen_ids = {row.id for report in reports for row in report.notifications}
-    if left_out := [row.pk for row in notifications if row.pk not in chosen_ids]:
-        Notification.objects.filter(pk__in=left_out).delete()
-    return reports
+class WaitingNotification(NamedTuple):
+    """What a report needs to know of a notification."""
+
+    id: int
+    alert_id: int
+    event_id: str
+    created_at: datetime
+    old_price: Decimal | None
+    new_price: Decimal
+    wine_id: str
+    wine_name: str
+    size_ml: int
 
 
-def _rank(row: Notification) -> tuple[Decimal, bool, Decimal, str, int]:
-    """Puts the biggest drop first, and then the cheapest bottle of 75 cl."""
-    share_of_old = min(row.new_price / (row.old_price or row.new_price), Decimal(1))
-    return share_of_old, row.wine.size_ml != BOTTLE_ML, row.new_price, str(row.wine), row.pk
+def choose_best(rows: Iterable[WaitingNotification], wine_counts: Mapping[int, int]) -> list[WaitingNotification]:
+    """Takes a person's best wines from each alert in turn, so that a broad search hides no other.
 
-
-def _choose_best(rows: Iterable[Notification]) -> list[Notification]:
-    """Takes the best of a person's sorted wines from each alert in turn, so that a broad search hides no other."""
-    by_alert: dict[int, dict[str, list[Notification]]] = defaultdict(dict)
-    for row in rows:
+    `wine_counts` says how many wines each alert has found in all. The narrowest alert goes first. A wine that is left
+    out would also be left out among more wines, so a long report can choose again from its choice and its next part.
+    """
+    by_alert: dict[int, dict[str, list[WaitingNotification]]] = defaultdict(dict)
+    for row in sorted(rows, key=_rank):
         by_alert[row.alert_id].setdefault(row.wine_id, []).append(row)
-    narrowest_first = sorted(by_alert.values(), key=len)
-    turns = zip_longest(*(list(by_wine.values())[:WINES_PER_ALERT] for by_wine in narrowest_first))
+
+    narrowest_first = sorted(by_alert, key=lambda alert_id: wine_counts[alert_id])
+    best_of_each = [list(by_alert[alert_id].values())[:WINES_PER_ALERT] for alert_id in narrowest_first]
     chosen = []
-    for turn in turns:
+    for turn in zip_longest(*best_of_each):
         for of_wine in filter(None, turn):
-            chosen += sorted(of_wine, key=lambda row: -row.pk)  # the price check keeps only the newest
+            chosen += sorted(of_wine, key=lambda row: -row.id)  # the price check keeps only the newest
+        if len(chosen) >= ENOUGH_NOTIFICATIONS:
+            break
     return chosen
 
 
-def _count_wines(rows: Iterable[Notification]) -> int:
-    return len({row.wine_id for row in rows})
+def _rank(row: WaitingNotification) -> tuple[Decimal, bool, Decimal, str, int]:
+    """Puts the biggest drop first, and then the cheapest bottle of 75 cl."""
+    share_of_old = min(row.new_price / (row.old_price or row.new_price), Decimal(1))
+    return share_of_old, row.size_ml != BOTTLE_ML, row.new_price, row.wine_name, row.id

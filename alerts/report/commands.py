@@ -10,7 +10,7 @@ from django.db.backends.utils import CursorWrapper
 from alerts.decide.candidates import CHUNK, sql_array
 from alerts.decide.store import NewNotification
 from alerts.events import SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL, delivery_command
-from alerts.models import Notification
+from alerts.report.choosing import WaitingNotification
 from jobs.lib.database import pipelined, run
 from jobs.messages import NewMessage
 from jobs.models import LoggedMessage
@@ -34,7 +34,7 @@ class PersonsReport(NamedTuple):
     """What a person is told at one time, the best wine first. A list has several wines."""
 
     user_id: int
-    notifications: Sequence[Notification | NewNotification]
+    notifications: Sequence[WaitingNotification | NewNotification]
     is_list: bool
 
 

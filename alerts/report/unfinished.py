@@ -11,13 +11,14 @@ slips between two queries.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from django.db.models import Exists, OuterRef, Q
+from django.db.models import Q, QuerySet
 
 from alerts.models import SearchKey
+from alerts.report.store import DueAlert
 from jobs.models import LoggedMessage
 from jobs.queue import progress
 from pricing.events import FILE_ATTRIBUTE, SEVERAL_ATTRIBUTE, WINE_DESCRIBED
@@ -30,35 +31,49 @@ RECENT_FILES = timedelta(hours=1)
 
 @dataclass(frozen=True)
 class UnfinishedLists:
-    """`unmatched_ids` are events. Those in `partial_ids` belong to a request of which more prices may follow."""
+    """`matched_until` is when the oldest message that waits for matching was published, or None if none waits."""
 
     importing_ids: set[str]  # of merchants
     indexing_ids: set[str]  # of merchants
-    unmatched_ids: set[str]
-    partial_ids: set[str]
+    matched_until: datetime | None
 
-    def holds_up(self) -> Q:
-        """Returns the condition for notifications that have to wait."""
-        condition = Q(awaited_merchant_id__in=self.importing_ids) | Q(event_id__in=self.unmatched_ids)
-        if self.indexing_ids:
-            has_search = Exists(SearchKey.objects.filter(alert__user=OuterRef("alert__user")))
-            condition |= Q(has_search, awaited_merchant_id__in=self.indexing_ids)
-        return condition
+    def select_ready(self, alerts: Sequence[DueAlert]) -> list[DueAlert]:
+        """Returns the alerts whose list is finished, or has waited too long."""
+        finished = [alert for alert in alerts if alert.merchant_id not in self.importing_ids]
+        finished = self._drop_unmatched(finished)
+        finished = self._drop_unindexed(finished)
+        return sorted({alert for alert in alerts if alert.is_overdue}.union(finished))
+
+    def _drop_unmatched(self, alerts: Sequence[DueAlert]) -> list[DueAlert]:
+        events = _select_unmatched({alert.event_id for alert in alerts}, self.matched_until)
+        unmatched_ids = set(events.values_list("event_id", flat=True))
+        return [alert for alert in alerts if alert.event_id not in unmatched_ids]
+
+    def _drop_unindexed(self, alerts: Sequence[DueAlert]) -> list[DueAlert]:
+        in_doubt = [alert for alert in alerts if alert.merchant_id in self.indexing_ids]
+        keys = SearchKey.objects.filter(alert__user__in={alert.owner_id for alert in in_doubt})
+        searcher_ids = set(keys.values_list("alert__user", flat=True).distinct())
+        unindexed = {alert for alert in in_doubt if alert.owner_id in searcher_ids}
+        return [alert for alert in alerts if alert not in unindexed]
 
 
-def find_unfinished(merchant_ids: Collection[str], event_ids: Collection[str], *, now: datetime) -> UnfinishedLists:
-    """Finds the merchants that are still being imported or indexed, and the events that may be unmatched.
-
-    `event_ids` are those of the merchants' waiting notifications.
-    """
+def find_unfinished(merchant_ids: Collection[str], *, now: datetime) -> UnfinishedLists:
+    """Finds the merchants that are still being imported or indexed, and how far matching has come."""
     importing_ids = _find_importing(merchant_ids, now)
     indexing_ids = _find_indexing(set(merchant_ids) - importing_ids)
-    unmatched: dict[str, dict[str, str]] = {}
-    if oldest := progress.find_oldest_pending(MATCHING):
-        events = LoggedMessage.objects.filter(event_id__in=event_ids, published_at__gte=oldest)
-        unmatched = dict(events.values_list("event_id", "attributes"))
-    partial_ids = {event_id for event_id, attributes in unmatched.items() if SEVERAL_ATTRIBUTE in attributes}
-    return UnfinishedLists(importing_ids, indexing_ids, set(unmatched), partial_ids)
+    return UnfinishedLists(importing_ids, indexing_ids, progress.find_oldest_pending(MATCHING))
+
+
+def find_partly_matched(event_ids: Collection[str], *, matched_until: datetime | None) -> set[str]:
+    """Returns those of the events that belong to a request of which more prices may follow."""
+    events = _select_unmatched(event_ids, matched_until).filter(attributes__has_key=SEVERAL_ATTRIBUTE)
+    return set(events.values_list("event_id", flat=True))
+
+
+def _select_unmatched(event_ids: Collection[str], matched_until: datetime | None) -> QuerySet[LoggedMessage]:
+    if matched_until is None:
+        return LoggedMessage.objects.none()
+    return LoggedMessage.objects.filter(event_id__in=event_ids, published_at__gte=matched_until)
 
 
 def _find_importing(merchant_ids: Collection[str], now: datetime) -> set[str]:
