@@ -1,8 +1,9 @@
 """Measures what saved searches add to the cost of a price, and how long their emails take, with real processes.
 
-    python -m tests.benchmarks.searches   0, 10,000 and 100,000 searches; about seven minutes
+    python -m tests.benchmarks.searches   0, 10,000 and 100,000 searches; about twelve minutes
 
 Prices arrive at the promised 52 a second. First, no search can match them. Then some searches that do match are added.
+Last, on a new site, one search finds all of 100,000 wines (broad_search.py).
 """
 
 from __future__ import annotations
@@ -12,13 +13,12 @@ import signal
 import sys
 from collections.abc import Sequence
 
-from tests.benchmarks import server, site, traffic
+from tests.benchmarks import broad_search, server, site, traffic
 from tests.benchmarks.traffic import PER_SECOND, RunningSite, summarize
 
 FILL = "tests.benchmarks.searches_fill"
 SENT = "SELECT event_id, extract(epoch FROM settled_at)::float8 FROM alerts_notification WHERE state = 'sent'"
-# A notification is unwanted if its price has risen again before the email left.
-UNSENT = "SELECT count(*) FROM alerts_notification WHERE state NOT IN ('sent', 'unwanted')"
+UNSENT = "SELECT count(*) FROM alerts_notification WHERE state <> 'sent'"
 
 
 def cost_per_price(running: RunningSite, seconds: float) -> dict[str, float]:
@@ -69,10 +69,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.searches", description=__doc__)
     parser.add_argument("--searches", type=int, nargs="+", default=[10_000, 100_000], help="ascending numbers")
     parser.add_argument("--seconds", type=float, default=30, help="of prices for each number")
+    parser.add_argument("--wines", type=int, default=100_000, help="that the broad search finds")
+    parser.add_argument("--only", choices=["many", "broad"], help="many searches that find little, or the broad one")
     options = parser.parse_args()
     with server.running():
         try:
-            run(options.searches, seconds=options.seconds)
+            if options.only != "broad":
+                run(options.searches, seconds=options.seconds)
+            if options.only != "many":
+                broad_search.run(options.wines)
         finally:
             server.drop(site.DATABASE)
 

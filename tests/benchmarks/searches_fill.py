@@ -3,8 +3,10 @@
 # ruff: noqa: E402 (Django is set up before its models are imported)
 from __future__ import annotations
 
+import json
 import random
 import sys
+import time
 from decimal import Decimal
 
 import django
@@ -17,10 +19,13 @@ from alerts.models import Alert, SearchKey
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from pricing.models import Wine
+from tests.benchmarks.broad_search import SEARCHER
+from tests.helpers.searches.many_wines import copy_wine
 from winecellar.accounts.models import User
 
 WINES_PER_PRODUCER = 10
 BELOW_ALL_PRICES, AT_THE_LOW_PRICE = Decimal(60), Decimal(101)
+ABOVE_ALL_PRICES = Decimal(250)
 
 
 def producer(number: int) -> str:
@@ -63,7 +68,24 @@ def add_matching(count: int) -> None:
         create_alert(user=user, wine=None, alert_request=wanted, now=timezone.now())
 
 
+def add_copies(count: int) -> None:
+    copy_wine("wn_1", count)
+
+
+def add_broad() -> float:
+    """Adds a user who saves a search for every wine. Returns its time, in seconds since 1970."""
+    user = User.objects.create_user(SEARCHER, confirmed=True, name="B")
+    wanted = AlertRequest(target=ABOVE_ALL_PRICES, search=SavedSearch())
+    create_alert(user=user, wine=None, alert_request=wanted, now=timezone.now())
+    return time.time()
+
+
 if __name__ == "__main__":
-    steps = {"names": name_wines, "others": add_others, "matching": add_matching}
-    steps[sys.argv[1]](*map(int, sys.argv[2:]))
-    print("null", flush=True)
+    steps = {
+        "names": name_wines,
+        "others": add_others,
+        "matching": add_matching,
+        "copies": add_copies,
+        "broad": add_broad,
+    }
+    print(json.dumps(steps[sys.argv[1]](*map(int, sys.argv[2:]))), flush=True)

@@ -148,6 +148,6 @@ def _requests(task: Task) -> Iterator[bytes]:
 def _price(wines: Sequence[str], number: int, cents: int) -> str:
     turn, place = divmod(number, len(wines))
     return (
-        f'{{"wine_id": "{wines[place]}", "price": "{100 + turn % 2 * 50}.{(number + cents) % 100:02d}",'
+        f'{{"wine_id": "{wines[place]}", "price": "{100 - turn % 2}.{(number + cents) % 100:02d}",'
         f' "currency": "USD", "occurred_at": "{datetime.now(UTC).isoformat()}"}}'
     )

@@ -22,7 +22,7 @@ SENDERS = 4
 
 
 def main(wines: int, alerts: int, unmet_alerts: int = 0) -> list[str]:
-    """Every merchant sells every wine for 100 to 151 dollars. The targets are 101, so every other change meets them.
+    """The targets are $101. Merchants send $99 to $100.99, so an alert is met by its first drop, and stays met.
 
     The `unmet_alerts` wait for lower prices than any merchant sends.
     """
@@ -40,7 +40,7 @@ def main(wines: int, alerts: int, unmet_alerts: int = 0) -> list[str]:
         for n in range(alerts)
     )
     unmet = [
-        Alert(user=users[n // wines % people], wine_id=f"wn_{n % wines}", target=50 + n % 50, state=Alert.State.ARMED)
+        Alert(user=users[n // wines % people], wine_id=f"wn_{n % wines}", target=49 + n % 50, state=Alert.State.ARMED)
         for n in range(unmet_alerts)
     ]
     Alert.objects.bulk_create(unmet, batch_size=1_000)

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.benchmarks import emails, intake, searches, server, site, traffic
+from tests.benchmarks import broad_search, emails, intake, searches, server, site, traffic
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
@@ -62,3 +62,8 @@ def test_every_email_that_is_due_comes_through_a_brownout() -> None:
 def test_searches_are_measured_and_those_that_match_send_their_emails(capsys: pytest.CaptureFixture[str]) -> None:
     assert searches.run([30], seconds=0.3)
     assert "30 searches: CPU µs per price" in capsys.readouterr().out
+
+
+def test_a_broad_search_is_measured_beside_another_shops_list(capsys: pytest.CaptureFixture[str]) -> None:
+    broad_search.run(3_000)
+    assert "and 2,999 more wines" in capsys.readouterr().out

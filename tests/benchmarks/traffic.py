@@ -76,7 +76,7 @@ class RunningSite:
     def alert_delays(self, sent: Sequence[SendResult]) -> list[float]:
         """Returns the seconds from each 202 to its email. Checks that all emails arrived, and that nothing failed."""
         emails = [json.loads(line) for line in self.mail_log.read_text().splitlines()]
-        [(due,)] = server.execute("SELECT count(*) FROM alerts_notification WHERE state <> 'unwanted'", site.DATABASE)
+        [(due,)] = server.execute("SELECT count(*) FROM alerts_notification", site.DATABASE)
         [(dead_letters,)] = server.execute("SELECT count(*) FROM jobs_deadletter", site.DATABASE)
         arrived = len({email["message_id"] for email in emails})
         if dead_letters or arrived != due:
