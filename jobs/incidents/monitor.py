@@ -1,7 +1,7 @@
 """Runs every health check and records incidents: continuously in `manage.py run_watchman`, and in a scheduled job.
 
 The monitor runs apart from what it checks, so it can report a dead scheduler. The scheduled job reports a dead monitor,
-and an outside monitor notices when both are dead.
+and an outside monitor notices when both are dead, or when an urgent incident has reached nobody.
 
 Guarantee: a check that fails hides no other check's alarms, and its own incidents stay as they were. If the database is
 unavailable, the monitor reports that without it.
@@ -22,7 +22,7 @@ from jobs.dead_letters.redrive import resume_abandoned
 from jobs.dead_letters.store import counting
 from jobs.downtime.running_time import read_downtimes
 from jobs.hooks import database_disk_is_full, load_dead_letter_hooks
-from jobs.incidents import notifications, rules
+from jobs.incidents import notifications, rules, selectors
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import (
     ALARMS,
@@ -153,14 +153,21 @@ class Monitor:
         registry.record_heartbeat(NAME, self._owner, self._facts)
 
     def _ping(self) -> None:
-        """Reports to the outside monitor that the site is alive.
+        """Reports to the outside monitor that the site is alive, unless an urgent incident has reached nobody.
 
-        A failed step only leaves the ping out. `/fail` would skip the grace time, and make an alarm of each restart of
-        the database.
+        Such an incident or a failed step only leaves the ping out. `/fail` would skip the grace time, and make an alarm
+        of each restart of the database or the mail server.
         """
         if not settings.MONITOR_PING_URL or time.monotonic() < self._next_ping_at:
             return
         self._next_ping_at = time.monotonic() + settings.MONITOR_PING_INTERVAL.total_seconds()
+
+        with time_limited(settings.MONITORING_TIME_LIMIT):
+            unheard = selectors.list_unheard()
+        if unheard:
+            log.warning("monitor.ping_withheld", incidents=[incident.pk for incident in unheard])
+            return
+
         self._facts[PING_PROBLEM] = healthchecks_ping.ping(healthchecks_ping.MONITOR_SLUG)
 
     def close(self) -> None:

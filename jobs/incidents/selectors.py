@@ -23,6 +23,23 @@ def open_incidents() -> QuerySet[Incident]:
     return Incident.objects.filter(closed_at=None, opened_at__isnull=False, cause=None)
 
 
+def list_unheard() -> list[Incident]:
+    """Returns the urgent incidents that nobody has acknowledged, and of whose notifications none has been sent.
+
+    A site that names no recipient has no notifications, and so no such incidents.
+    """
+    urgent = open_incidents().filter(severity=Incident.Severity.PAGE, acknowledged_at=None)
+    unheard = urgent.filter(notified_at=None, notifications__isnull=False)
+    return list(unheard.distinct().order_by("pk"))
+
+
+def describe_unheard(incident: Incident) -> str:
+    text = f"The urgent incident {incident.pk}, “{incident}”, has reached nobody: its alarm could not be sent."
+    if settings.MONITOR_PING_URL:
+        text += " The monitor has stopped its pings, so that the outside monitor notifies you."
+    return text
+
+
 def list_symptoms(incident: Incident) -> list[Incident]:
     """Returns the symptoms, the open ones first. Leaves out earlier stages of the incident and of those listed."""
     symptoms = list(incident.symptoms.order_by(F("closed_at").asc(nulls_first=True), "id"))

@@ -9,7 +9,7 @@ from typing import Any
 
 from jobs import labels
 from jobs.conf import settings
-from jobs.incidents import monitor
+from jobs.incidents import monitor, selectors
 from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.rules import group_conditions
 from jobs.incidents.rules.topics import Topic, find_topic
@@ -19,6 +19,7 @@ from jobs.labels import HealthLevel
 from jobs.lib import database
 from jobs.lib.time_format import span
 from jobs.metrics.calculations import GROWING, PartitionMetrics, SubscriptionMetrics
+from jobs.models import Incident
 from jobs.processes.command import QueueCommand
 
 CLEAR = "\x1b[2J\x1b[H"
@@ -54,14 +55,20 @@ class Command(QueueCommand):
         metrics, (conditions, _) = read_metrics(now), monitor.run_health_checks(now)
         conditions = [found for found in conditions if monitor.has_lasted(found, now)]
         level = max((HealthLevel[condition.severity.name] for condition in conditions), default=HealthLevel.FINE)
+        unheard = selectors.list_unheard()
+        if unheard:
+            level = HealthLevel.PAGE
+
         if as_json:
-            self.stdout.write(json.dumps(_json_report(metrics, conditions, level)))
+            self.stdout.write(json.dumps(_json_report(metrics, conditions, unheard, level)))
         else:
-            self.stdout.write((CLEAR if clear else "") + "\n".join(_text_report(metrics, conditions)))
+            self.stdout.write((CLEAR if clear else "") + "\n".join(_text_report(metrics, conditions, unheard)))
         return level
 
 
-def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> Iterator[str]:
+def _text_report(
+    metrics: MetricsSnapshot, conditions: Sequence[Condition], unheard: Sequence[Incident]
+) -> Iterator[str]:
     yield f"As of {metrics.counted_at:%Y-%m-%d %H:%M:%S} UTC"
     if old := metrics.describe_age():
         yield old
@@ -92,7 +99,9 @@ def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> I
         texts = {(symptom.subject, symptom.summary): symptom.alarm for symptom in symptoms}
         texts.pop((condition.subject, condition.summary), None)
         yield from (f"        {alarm}, {subject}: {summary}" for (subject, summary), alarm in texts.items())
-    if not conditions:
+    for incident in unheard:
+        yield selectors.describe_unheard(incident)
+    if not conditions and not unheard:
         yield "No problems found."
 
 
@@ -125,7 +134,9 @@ def _cells(s: SubscriptionMetrics, *, is_served: bool) -> tuple[str, ...]:
     )
 
 
-def _json_report(metrics: MetricsSnapshot, conditions: Sequence[Condition], level: HealthLevel) -> dict[str, Any]:
+def _json_report(
+    metrics: MetricsSnapshot, conditions: Sequence[Condition], unheard: Sequence[Incident], level: HealthLevel
+) -> dict[str, Any]:
     """Returns the report for JSON output: seconds and counts, and null for what does not exist."""
     return {
         "level": level.name.lower(),
@@ -134,6 +145,7 @@ def _json_report(metrics: MetricsSnapshot, conditions: Sequence[Condition], leve
         "age_seconds": metrics.age.total_seconds(),
         "stale": metrics.is_stale,
         "conditions": [_json_condition(condition) for condition in conditions],
+        "unheard_incidents": [incident.pk for incident in unheard],
         "subscriptions": {
             s.name: {
                 "paused_at": s.paused_at.isoformat() if s.paused_at else None,

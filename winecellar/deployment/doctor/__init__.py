@@ -72,6 +72,7 @@ AFTER_MIGRATE: tuple[Check, ...] = (
     queue.check_message_partitions,
     queue.check_subscriptions,
     queue.check_processes,
+    alarms.check_unheard_incidents,
     alarms.check_outside_monitor,
     queue.check_oldest_delivery,
     queue.check_incidents,

@@ -8,15 +8,16 @@ from email.utils import parseaddr
 from django.conf import settings
 
 from jobs.incidents.monitor import PING_PROBLEM
+from jobs.incidents.selectors import describe_unheard, list_unheard
 from jobs.lib import database
 from jobs.lib.healthchecks_ping import MONITOR_SLUG
 from jobs.models import Process
-from winecellar.deployment.doctor.finding import Finding, note, ok, warn
+from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 from winecellar.deployment.doctor.services import sends_emails
 
 
 def check_alarm_receivers() -> Iterator[Finding]:
-    """Does not count the outside monitor, which learns nothing of incidents."""
+    """Does not count the outside monitor, which notices only incidents whose alarm has failed."""
     if not settings.PRODUCTION:
         yield ok("alarms", "no recipient needed in development")
         return
@@ -39,6 +40,18 @@ def check_alarm_receivers() -> Iterator[Finding]:
     yield ok("alarms", f"addressed to {', '.join(receivers)}")
 
 
+def check_unheard_incidents() -> Iterator[Finding]:
+    unheard = list_unheard()
+    for incident in unheard:
+        remedy = (
+            "Look for notification.failed in the log, and check EMAIL_URL, ALARM_MAIL_TO and ALARM_WEBHOOK_URL."
+            f" Meanwhile, run manage.py incidents acknowledge {incident.pk} --by you"
+        )
+        yield fail("alarms-sent", describe_unheard(incident), remedy)
+    if not unheard:
+        yield ok("alarms-sent", "no urgent incident is waiting for its alarm to be sent")
+
+
 def check_outside_monitor() -> Iterator[Finding]:
     """Reads how the monitor's last ping went. A ping from here would be a false sign of life."""
     since = database.now() - settings.PROCESS_SILENT_AFTER
@@ -48,6 +61,9 @@ def check_outside_monitor() -> Iterator[Finding]:
         message = f"{facts[PING_PROBLEM]} It may not notice when the site stops."
         remedy = f"Check MONITOR_PING_URL, and that one check has the slug {MONITOR_SLUG} (docs/hosting/monitoring.md)."
         yield warn("outside-monitor", message, remedy)
+    elif settings.MONITOR_PING_URL and list_unheard():
+        message = f"The check {MONITOR_SLUG} gets no pings, because an urgent incident has reached nobody."
+        yield warn("outside-monitor", message, "The pings resume when its alarm is sent, or you acknowledge it.")
     elif PING_PROBLEM in facts:
         yield ok("outside-monitor", f"accepted the last ping of {MONITOR_SLUG}. Whom it notifies was not checked")
     elif settings.MONITOR_PING_URL:
