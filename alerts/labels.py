@@ -136,6 +136,7 @@ SERVER_REDIRECTED = "The server answered {status}, a redirect, which we do not f
 WEBHOOK_HELP = "For a webhook: its https address."
 WEBHOOK_OR_SERVICE_HELP = (
     "For Discord, Slack or your own program: the webhook URL. "
+    "For ntfy.sh: the topic’s address, such as ntfy.sh/topic. "
     "For {services}: the Apprise address, such as tgram://token/chat."
 )
 OWN_SERVER_HELP = (

@@ -46,13 +46,13 @@ def add_channel(request: HttpRequest) -> HttpResponse:
 @never_cache
 @require_POST
 def add_ntfy(request: HttpRequest) -> HttpResponse:
-    """Connects a phone in one step: shows the address of a new topic, which the ntfy app opens."""
+    """Adds a topic, and shows how to subscribe to it. The ntfy apps open no https links."""
     try:
-        url = services.add_ntfy(user_id=user_id(request), now=timezone.now())
+        topic = services.add_ntfy(user_id=user_id(request), now=timezone.now())
     except services.ChannelRefusedError as error:
         messages.error(request, str(error))
         return redirect("notification-settings")
-    return render_settings(request, ntfy_url=url)
+    return render_settings(request, ntfy_topic=topic)
 
 
 ChannelAction = Callable[[HttpRequest, Channel], HttpResponse | None]

@@ -288,5 +288,6 @@ class ChannelForm(forms.Form):
         text = labels.WEBHOOK_OR_SERVICE_HELP if services else labels.WEBHOOK_HELP
         if services and settings.ALERT_SERVERS:
             text += f" {labels.OWN_SERVER_HELP}"
-        without_url = [name for name in services if name not in chat_urls.CHAT_OF_DOMAIN.values()]
+        with_url = {"ntfy.sh", *chat_urls.CHAT_OF_DOMAIN.values()}
+        without_url = [name for name in services if name not in with_url]
         self.fields["address"].help_text = text.format(services=", ".join(without_url))

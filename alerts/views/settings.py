@@ -47,7 +47,7 @@ def channel_review(request: HttpRequest) -> HttpResponse:
 
 
 def render_settings(request: HttpRequest, **context: Any) -> HttpResponse:
-    """Renders the page. `context` can have a bound form, `review`, or a new `secret`, `feed_url` or `ntfy_url`."""
+    """Renders the page. `context` can have a bound form, `review`, or a new `secret`, `feed_url` or `ntfy_topic`."""
     person = user_id(request)
     channels = list(Channel.objects.filter(user_id=person))
     tests = ChannelDelivery.objects.filter(channel__in=channels, notification=None).order_by("pk")

@@ -48,6 +48,8 @@ _ADDRESS = re.compile(r"([a-z]+)://[A-Za-z0-9@/_:.#+=\[\]-]+")
 _LOGIN = re.compile(rf"(?P<start>(?:{'|'.join(SELF_HOSTED)})://[A-Za-z0-9_.+=-]*:)(?P<password>.+)@(?P<rest>[^@]+)")
 # The topics that we create. With others, users could post to topics that are reserved for the site's ntfy account.
 _OUR_TOPIC = re.compile(r"ntfy://winecellar-[0-9a-f]+")
+# A topic's address as a browser or an ntfy app shows it.
+_TOPIC_URL = re.compile(r"(?:(?:https?|ntfys?)://)?ntfy\.sh/(?P<topic>[a-z0-9_-]+)/?", re.IGNORECASE)
 
 
 class RefusedServiceError(Exception):
@@ -57,6 +59,12 @@ class RefusedServiceError(Exception):
 def available_services() -> list[str]:
     """Returns the names of the services that can be added: none without Apprise."""
     return [name for name, _ in SERVICES.values()] if installed is not None else []
+
+
+def convert_topic_url(text: str) -> str | None:
+    """Returns the Apprise address for the URL of a topic on ntfy.sh, and None for every other text."""
+    found = _TOPIC_URL.fullmatch(text)
+    return f"ntfy://{found['topic']}" if found else None
 
 
 def read_address(text: str) -> str:

@@ -35,6 +35,11 @@ class ChannelRefusedError(Exception):
 
 def add_channel(*, user_id: int, address: str, now: datetime) -> tuple[Channel, str | None]:
     """Adds a webhook or service and emails the owner; returns the channel, and a webhook's secret, shown only once."""
+    if topic_address := apprise_services.convert_topic_url(address):  # as a webhook, it would show JSON on the phone
+        if not apprise_services.available_services():
+            raise ChannelRefusedError(labels.CHAT_UNAVAILABLE.format(chat="ntfy.sh"))
+        address = topic_address
+
     with transaction.atomic():
         is_url = address.lower().startswith(("http://", "https://"))
         if is_url and chat_urls.find_chat(address) is None:
@@ -79,10 +84,10 @@ def add_service(*, user_id: int, address: str, now: datetime) -> Channel:
 
 
 def add_ntfy(*, user_id: int, now: datetime) -> str:
-    """Adds a new topic of ntfy.sh, and returns the address at which people subscribe to it with their phone."""
+    """Adds a new topic of ntfy.sh, and returns its name, to which its owner subscribes in the ntfy app."""
     topic = f"winecellar-{secrets.token_hex(TOPIC_BYTES)}"
     add_channel(user_id=user_id, address=f"ntfy://{topic}", now=now)
-    return f"https://ntfy.sh/{topic}"
+    return topic
 
 
 def _add(user_id: int, kind: str, address: str, *, shown: str, sealed_secret: str, now: datetime) -> Channel:
