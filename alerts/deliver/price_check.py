@@ -129,7 +129,9 @@ def _lock_notifications(originals: Mapping[int, Notification]) -> dict[Notificat
     locked_alerts = Alert.objects.filter(pk__in=alert_ids).order_by("pk").select_for_update(no_key=True)
     alerts = {alert.pk: alert for alert in locked_alerts}
 
-    rows = Notification.objects.filter(alert__in=alerts, pk__gte=min(originals), withdrawn=False)
+    own_wines = Notification.objects.filter(pk__in=originals).values("vintage")
+    may_follow = Q(is_found_wine=False) | Q(vintage=None) | Q(vintage__in=own_wines)
+    rows = Notification.objects.filter(may_follow, alert__in=alerts, pk__gte=min(originals), withdrawn=False)
     sequences: dict[tuple[int, str], list[Notification]] = defaultdict(list)
     for row in rows.order_by("pk").select_for_update(no_key=True):
         row.alert = alerts[row.alert_id]

@@ -114,6 +114,10 @@ class ChannelDelivery(models.Model):
     def __str__(self) -> str:
         return f"{self.channel_id} {self.notification_id}: {self.state}"
 
+    @property
+    def is_test(self) -> bool:
+        return self.notification_id is None
+
 
 class AtomFeed(models.Model):
     """A person's notifications as an Atom feed at a secret link."""

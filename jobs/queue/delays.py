@@ -64,6 +64,25 @@ def end_delays(partition: Partition, ids: Sequence[int]) -> list[str]:
     return [event_id for event_id, _ in ended]
 
 
+MAX_ENDED = 50_000  # by one statement, which has to fit into a handler's time limit
+# The order selects the index by key.
+END_DELAYS_OF_KEY = f"""
+UPDATE jobs_delivery SET visible_at = statement_timestamp()
+WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM jobs_delivery
+    WHERE hashtextextended(key, subscription_id)
+          = (SELECT hashtextextended(%(key)s, id) FROM jobs_subscription WHERE name = %(subscription)s)
+      AND delayed AND visible_at > statement_timestamp()
+    ORDER BY hashtextextended(key, subscription_id), id LIMIT {MAX_ENDED} FOR UPDATE SKIP LOCKED))
+RETURNING 1
+"""  # noqa: S608
+
+
+def end_delays_of_key(subscription: str, key: str) -> None:
+    """Makes the oldest MAX_ENDED delayed deliveries of a key due, in a subscription without order or salt."""
+    fetch_in_index_order(END_DELAYS_OF_KEY, {"subscription": subscription, "key": key})
+
+
 # The result has an earlier time than the message if an operator has made the task due.
 OWN_TIME = """greatest(statement_timestamp(), least(
     (SELECT (m.body ->> 'run_after')::timestamptz FROM jobs_message m

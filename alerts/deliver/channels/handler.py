@@ -3,7 +3,9 @@
 A delivery has the same id on every attempt and its own retry schedule; a receiver that does not accept it never causes
 a dead letter. It has the current price, and the same price again after an attempt that may have succeeded. While a
 channel pauses after a failure, its other notifications wait, so that a receiver that hangs holds up only the deliveries
-in progress. Locks the channels, then their deliveries, each in id order.
+in progress. A test does not wait, and its arrival ends all waits of its channel.
+
+Locks the channels, then their deliveries, each in id order.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ from django.utils import timezone
 
 from alerts import labels
 from alerts.deliver.attempts import begin_attempts
-from alerts.deliver.channels import apprise_services, chat_urls
+from alerts.deliver.channels import apprise_services, chat_urls, report_pushes
 from alerts.deliver.channels.apprise_failures import NotDeliveredError, ServiceRateLimitError, describe_status
 from alerts.deliver.channels.retry import (
     AttemptResult,
@@ -45,6 +47,7 @@ from jobs.lib.unique_names import unique_name
 from jobs.lib.webhook_signatures import Signed, sign
 from jobs.messages import Message, dumps
 from jobs.outbox import follow_up, publish
+from jobs.queue.delays import end_delays_of_key
 from pricing.money.conversion import original_of
 from pricing.regions.formats import written_for
 from pricing.text import one_line
@@ -52,6 +55,7 @@ from security import safe_http
 from security.encryption import UnreadableError, unseal
 
 State = ChannelDelivery.State
+SUBSCRIPTION = "channel-delivery"
 NOTIFIED_TYPE, TEST_TYPE = "winecellar.alert.notified", "winecellar.test"
 HTTP_GONE, HTTP_TOO_MANY_REQUESTS = 410, 429
 
@@ -96,15 +100,17 @@ def prepare(messages: Sequence[Message]) -> list[Task | None]:
     }
     attempts = [delivery for pk, delivery in by_id.items() if pk not in tasks]
     attempts = _set_prices(attempts, now)
-    begin_attempts(attempts)
     tasks |= {delivery.pk: _make_task(delivery, now) for delivery in attempts}
+    report_pushes.replace_dropped(set(ids) - tasks.keys(), now=now)
+    begin_attempts(attempts)
     return [tasks.get(pk) for pk in ids]
 
 
 def _result_without_attempt(delivery: ChannelDelivery, now: datetime) -> ChannelResult | None:
     """Returns the result of a delivery that is not attempted now."""
     channel = delivery.channel
-    if channel.retry_at is not None and channel.retry_at > now and delivery.tries == 0:
+    is_pausing = channel.retry_at is not None and channel.retry_at > now
+    if is_pausing and delivery.tries == 0 and not delivery.is_test:
         return ChannelResult(AttemptResult.POSTPONED, labels.DELIVERY_POSTPONED)
     try:
         for sealed in (channel.sealed_address, *_sealed_secrets(channel, now)):
@@ -162,11 +168,10 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
         return WebhookPost(address, body, _signed_headers(webhook_id(delivery), body, secrets=secrets, now=now))
     if notification is None:
         return PushMessage(address, "Winecellar", labels.TEST_TEXT)
+    more_wines = report_pushes.count_other_wines(delivery, now=now)
     with written_for(channel.user.format_region):
         return PushMessage(
-            address,
-            labels.headline(notification),
-            labels.push_text(notification, more_wines=notification.other_wines or notification.more_wines),
+            address, labels.headline(notification), labels.push_text(notification, more_wines=more_wines)
         )
 
 
@@ -301,8 +306,10 @@ def record(results: Sequence[tuple[Message, ChannelResult | None]]) -> None:
     ):
         delivery = deliveries.pop(message.number("channel_delivery_id"), None)
         channel = channels.get(delivery.channel_id) if delivery else None
-        if delivery is None or channel is None:
-            continue  # removed or settled meanwhile
+        if delivery is None or channel is None:  # removed or settled meanwhile
+            if outcome and outcome.result is AttemptResult.POSTPONED:
+                _publish_again(message, seconds=0)  # if its wine was withdrawn, `prepare` has yet to replace it
+            continue
         if outcome is None:
             _settle(delivery, State.UNWANTED, now)
         else:
@@ -332,7 +339,7 @@ def _apply(
         tries=delivery.tries,
         given_up=channel.given_up,
         wait=max(pause, 0.0),
-        limits=_retry_limits(is_test=delivery.notification_id is None),
+        limits=_retry_limits(is_test=delivery.is_test),
         uniform=random.uniform,
         times=times,
     )
@@ -346,13 +353,13 @@ def _apply(
                 channel.retry_at = now + timedelta(seconds=delay)
                 channel.save(update_fields=["retry_at"])
             delivery.save(update_fields=["tries", "answer", "open_attempts"])
-            cause = message.attributes.get("caused_by", message.event_id)  # a test has no event, so its first attempt
-            retry = delivery_command(delivery.pk, channel.pk, follow_up(message.attributes, caused_by=cause))
-            publish([retry], delay=timedelta(seconds=delay))
+            _publish_again(message, seconds=delay)
         case DeliveryEnd(is_delivered=True):
             channel.last_delivery_at, channel.retry_at, channel.given_up = now, None, 0
             channel.save(update_fields=["last_delivery_at", "retry_at", "given_up"])
             _settle(delivery, State.DELIVERED, now)
+            if delivery.is_test:
+                end_delays_of_key(SUBSCRIPTION, message.key)
         case DeliveryEnd(off_because=off_because):
             _settle(delivery, State.GIVEN_UP, now)
             if delivery.notification_id and not outcome.is_rate_limit:
@@ -360,6 +367,13 @@ def _apply(
             if off_because and channel.off_at is None:
                 channel.off_at, channel.off_because = now, off_because[:200]
             channel.save(update_fields=["given_up", "off_at", "off_because"])
+
+
+def _publish_again(message: Message, *, seconds: float) -> None:
+    cause = message.attributes.get("caused_by", message.event_id)
+    attributes = follow_up(message.attributes, caused_by=cause)
+    command = delivery_command(message.number("channel_delivery_id"), message.number("channel_id"), attributes)
+    publish([command], delay=timedelta(seconds=seconds))
 
 
 def _settle(delivery: ChannelDelivery, state: State, now: datetime) -> None:
