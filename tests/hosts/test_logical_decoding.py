@@ -2,12 +2,14 @@
 
 import json
 import re
+import subprocess
 from pathlib import Path
 
 import psycopg
 import pytest
 
 from jobs.messages import NewMessage
+from tests.helpers.deployment.restores import Site
 from tests.helpers.processes.cluster import Sandbox
 from tests.helpers.publishing import insert_messages
 from tests.hosts.pgoutput import InsertedRow, read
@@ -20,17 +22,13 @@ CHANGES = (
 )
 
 
-def statements_of_the_page() -> list[str]:
-    """Returns the SQL of the page, so that the test runs what operators are told to run."""
-    page = (Path(ROOT) / "docs/hosting/message-log.md").read_text()
-    (block,) = re.findall(r"```sql\n-- the message log, decoded\n(.*?)```", page, re.DOTALL)
-    return [statement.strip() for statement in block.split(";") if statement.strip()]
-
-
 @pytest.fixture(scope="module")
 def decoded(database: Sandbox) -> Sandbox:
-    for statement in statements_of_the_page():
-        database.execute(statement)
+    """Pastes the page's SQL into psql. Then discards an unfinished statement, which a terminal would not send."""
+    page = (Path(ROOT) / "docs/hosting/message-log.md").read_text()
+    (block,) = re.findall(r"```sql\n(.*?)```", page, re.DOTALL)
+    psql = [database.cluster.bin / "psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", database.url]
+    subprocess.run(psql, input=block + "\\reset\n", text=True, check=True)
     return database
 
 
@@ -67,7 +65,7 @@ def test_every_committed_message_comes_out_once_in_the_order_of_commits_and_none
 
 
 @pytest.mark.soak
-def test_a_message_has_all_that_an_outbox_router_asks_for(decoded: Sandbox) -> None:
+def test_a_message_has_the_columns_that_a_reader_needs(decoded: Sandbox) -> None:
     (event_id,) = decoded.publish(1, key="wn_")
     ((change),) = changes(decoded)
     row = change.row
@@ -85,3 +83,14 @@ def test_a_month_that_is_dropped_and_deliveries_that_are_acked_say_nothing_to_th
     decoded.execute("SELECT jobs_drop_months('2021-01-01')")
     decoded.execute("DELETE FROM jobs_delivery")
     assert changes(decoded) == []
+
+
+@pytest.mark.soak
+def test_the_stream_continues_after_a_restore_and_repeats_nothing(decoded: Sandbox, tmp_path: Path) -> None:
+    site = Site(decoded.url, tmp_path)
+    before = decoded.publish(1)
+    site.back_up()
+    site.run("restore", "--no-input", "--no-safety-copy")
+    after = decoded.publish(1)
+    streamed = [change.row["event_id"] for change in changes(decoded) if change.row["type"] == "thing.happened"]
+    assert streamed == before + after

@@ -289,3 +289,23 @@ def test_the_printed_command_repeats_the_erasures(site: Site) -> None:
     ((time, numbers),) = re.findall(r"erase_accounts --restored-to '(.*)' (.*)", report)
     site.run("erase_accounts", "--restored-to", time, *numbers.split())
     assert site.ask("SELECT email FROM accounts_user") == [("b@cellar.example",)]
+
+
+@pytest.mark.expensive
+@pytest.mark.django_db
+def test_a_restore_keeps_the_message_log_in_its_publications_or_says_how_to(site: Site, tmp_path: Path) -> None:
+    published = "SELECT pubname, tablename, attnames, rowfilter FROM pg_publication_tables ORDER BY 1"
+    options = "WITH (publish = 'insert', publish_via_partition_root = true)"
+    site.make_roles()
+    site.ask(f"CREATE PUBLICATION ours FOR TABLE jobs_message (key, type) WHERE (type LIKE 'price%') {options}")
+    site.ask(f"ALTER PUBLICATION ours OWNER TO {NAME}_owner")
+    site.ask(f"CREATE PUBLICATION theirs FOR TABLE jobs_message {options}")
+    ours, theirs = site.ask(published)
+    path = dump(tmp_path / "by-hand.dump", url=site.url)  # unlike a backup, it names the publications
+
+    report = site.run("restore", path, "--no-input", "--no-safety-copy", role="owner")
+    assert site.ask(published) == [ours]
+
+    (statement,) = re.findall("ALTER PUBLICATION.*", report)
+    site.ask(statement)
+    assert site.ask(published) == [ours, theirs]

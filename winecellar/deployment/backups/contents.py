@@ -62,6 +62,8 @@ class Contents:
 
     def _is_ours(self, entry: DumpEntry) -> bool:
         tables = [needed for needed in self._needed_by(entry) if needed.kind in TABLES]
+        if entry.kind == "PUBLICATION TABLE" and any(table.name == "jobs_message" for table in tables):
+            return False  # the database that gets the backup keeps its own (publications.py)
         belongs_to_table = bool(tables) and (entry.kind == "SEQUENCE" or entry.name in self._partitions)
         if entry.kind in TABLES | DEFINITIONS and not belongs_to_table:
             return entry.name in self._own_names

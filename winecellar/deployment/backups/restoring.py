@@ -22,6 +22,7 @@ from jobs.lib.database import describe_error, execute, fetch_tuples, fetch_value
 from jobs.models import JobLock, JobRun
 from winecellar.deployment.backups.archive import Archive
 from winecellar.deployment.backups.programs import BackupError, environment_for
+from winecellar.deployment.backups.publications import list_publications
 from winecellar.deployment.backups.rights import SiteRights, apply_rights
 from winecellar.deployment.backups.saving import OnProgress
 from winecellar.deployment.inventory import Inventory, take_inventory
@@ -98,6 +99,7 @@ def load(archive: Archive, schema: str, rights: SiteRights, on_progress: OnProgr
     start = f"BEGIN;{_drop_statements(inventory)}\nSET LOCAL ROLE {sql.Identifier(rights.owner).as_string()};\n"
     if fetch_value("SELECT to_regnamespace(%s)", [schema]) is None:
         start += f"CREATE SCHEMA {schema};\n"
+    end = _closing_statements()
     connection.close()
     options = ["--no-psqlrc", "--no-password", "--quiet", "--set=ON_ERROR_STOP=1", "--output=/dev/null"]
     command = [f"{archive.programs}/psql", *options]
@@ -112,7 +114,7 @@ def load(archive: Archive, schema: str, rights: SiteRights, on_progress: OnProgr
             psql.stdin.write(start.encode())
             with archive.read_script(inventory) as script:
                 _copy(script, psql.stdin, on_progress)
-            psql.stdin.write(b"COMMIT;\n")
+            psql.stdin.write(end.encode())
         code = psql.wait()
         errors.seek(0)
         if code == PSQL_STOPPED_AT_ERROR:
@@ -120,6 +122,12 @@ def load(archive: Archive, schema: str, rights: SiteRights, on_progress: OnProgr
         if code:
             reason = errors.read().strip() or f"psql ended with status {code}."
             raise InterruptedRestoreError(f"{reason}\nThe restore was interrupted. Run the command again.")
+
+
+def _closing_statements() -> str:
+    """Returns the SQL that publishes the message log again, and commits. The rows before it are not streamed."""
+    statements = [each.statement for each in list_publications() if each.may_alter]
+    return "\n".join(["RESET ROLE;", *statements, "COMMIT;\n"])
 
 
 def _copy(script: Iterator[bytes], psql: IO[bytes], on_progress: OnProgress) -> None:

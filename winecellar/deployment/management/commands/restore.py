@@ -15,6 +15,7 @@ from winecellar.deployment.backups import differences, erasures, restoring, targ
 from winecellar.deployment.backups.archive import Archive, open_archive
 from winecellar.deployment.backups.commands import BackupCommand
 from winecellar.deployment.backups.programs import BackupError
+from winecellar.deployment.backups.publications import list_publications
 from winecellar.deployment.backups.rights import read_rights
 from winecellar.deployment.backups.safety_copy import SafetyCopy, save_present_state
 from winecellar.deployment.inventory import Inventory, take_inventory
@@ -53,6 +54,7 @@ class Command(BackupCommand):
             restoring.refuse_dependent_objects(inventory)
             if others := inventory.other_table_names:
                 self.say(f"The other tables in the schema {site.schema} stay as they are: {shorten(others)}.")
+            self._warn_of_publications()
             if not no_input:
                 _confirm()
             known = erasures.read_erasures()
@@ -90,6 +92,14 @@ class Command(BackupCommand):
         if not secrets.readable and not is_lost:
             raise BackupError(f"{problem} If the key is lost, add --lost-secret-key.")
         self.say(f"Warning: {problem}")
+
+    def _warn_of_publications(self) -> None:
+        for publication in list_publications():
+            if not publication.may_alter:
+                self.say(
+                    "Warning: A restore takes the message log out of another role's publication. Before you start the"
+                    f" site again, run this in psql as a superuser:\n  {publication.statement}"
+                )
 
     def _save_present_state(self, inventory: Inventory) -> SafetyCopy:
         self.say("Saving the present state …")
