@@ -1,6 +1,6 @@
 """Configures the web server: `gunicorn -c winecellar/gunicorn_conf.py winecellar.wsgi`.
 
-Listens on this machine only unless BIND is set. TLS is the job of a proxy in front.
+Listens on this machine only, unless BIND is set or a platform assigns a port. TLS is the job of a proxy in front.
 
 Three things differ from gunicorn's defaults, and gunicorn has no public interface for them, so a system check looks for
 what we override. A thread that has to wait for a slow client is replaced, so slow clients cannot occupy the server. A
@@ -383,7 +383,14 @@ def has_body(request: Any) -> bool:
     )
 
 
-bind = VARIABLES.get("BIND", "127.0.0.1:8000")
+def default_bind() -> str:
+    """Returns the same as `default_bind` in config/site_address.py, which this file cannot import."""
+    if VARIABLES.get("DYNO") and VARIABLES.get("PORT"):
+        return f"0.0.0.0:{VARIABLES['PORT']}"
+    return "127.0.0.1:8000"
+
+
+bind = VARIABLES.get("BIND", default_bind())
 worker_class = WebWorker
 # Each thread keeps a database connection, and a larger machine's database allows no more of them. Two processes fit
 # into the usual 100 beside the other programs (deployment/connection_budget.py). A small machine's cores are needed for

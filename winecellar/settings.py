@@ -5,6 +5,7 @@ WINECELLAR_ENV=production, SECRET_KEY and SITE_URL, and usually has DATABASE_URL
 prevents startup; `manage.py doctor` reports what is missing.
 """
 
+import os
 import warnings
 from copy import deepcopy
 from datetime import timedelta
@@ -49,7 +50,7 @@ if not SECRET_KEY.strip() and (PRODUCTION or SECRET_KEY):
 # Previous SECRET_KEYs during a rotation, so that data encrypted or signed with them stays readable.
 SECRET_KEY_FALLBACKS = env.parts("SECRET_KEY_FALLBACKS", list, default=[], example="the-old-key")
 # The address on which the web server listens: 0.0.0.0:8000 for all of this computer's addresses.
-WEB_BIND = env.read("BIND", parsers.parse_bind, default="127.0.0.1:8000", example="127.0.0.1:8000")
+WEB_BIND = env.read("BIND", parsers.parse_bind, default=site_address.default_bind(os.environ), example="127.0.0.1:8000")
 _named_hosts: list[str] = env.parts(
     "ALLOWED_HOSTS", parsers.parse_hosts, default=[], example="cellar.example,www.cellar.example"
 )

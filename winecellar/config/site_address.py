@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from ipaddress import ip_address, ip_network
 from urllib.parse import urlsplit
 
@@ -16,6 +16,16 @@ THIS_COMPUTER = ("localhost", "127.0.0.1", "[::1]")
 PRIVATE_NETWORKS = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "fc00::/7")
 PRIVATE_DOMAINS = (".local", ".lan", ".home", ".home.arpa", ".internal", ".localdomain", ".fritz.box", ".ts.net")
 _ADDRESS = re.compile(r"(?:tcp://)?(\[[^]]+\]|[^:]*)(?::(\d+))?")
+
+
+def default_bind(variables: Mapping[str, str]) -> str:
+    """Returns where a site without BIND listens: on the port that Heroku or Dokku assigns, or on this computer only.
+
+    Both set DYNO. PORT alone must not open the site to the network, since honcho and other projects set it too.
+    """
+    if variables.get("DYNO") and variables.get("PORT"):
+        return f"0.0.0.0:{variables['PORT']}"
+    return "127.0.0.1:8000"
 
 
 def host_and_port(bind: str) -> tuple[str, str]:

@@ -173,6 +173,23 @@ def test_gunicorn_is_configured_by_the_file_without_loading_our_code(path: Path)
     assert json.loads(subprocess.check_output(command, cwd=path.parent)) == ["127.0.0.1:8123", 3, 5, False]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("variables", "line", "address"),
+    [
+        pytest.param({"DYNO": "web.1", "PORT": "5123"}, "", "0.0.0.0:5123", id="Heroku or Dokku"),
+        pytest.param({"DYNO": "web.1", "PORT": "5123"}, "BIND=127.0.0.1:8123", "127.0.0.1:8123", id="with BIND"),
+        pytest.param({"DYNO": "worker.1", "PORT": ""}, "", "127.0.0.1:8000", id="a worker on Dokku"),
+        pytest.param({"PORT": "5000"}, "", "127.0.0.1:8000", id="honcho"),
+    ],
+)
+def test_gunicorn_and_the_settings_take_a_platforms_port_unless_bind_is_set(path, variables, line, address):
+    path.write_text(line)
+    code = "from winecellar import gunicorn_conf, settings; print(gunicorn_conf.bind, settings.WEB_BIND)"
+    printed = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, env=os.environ | variables, text=True)
+    assert printed.split() == [address, address]
+
+
 @pytest.mark.parametrize(
     ("name", "value", "expected"),
     [
