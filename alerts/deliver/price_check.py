@@ -26,7 +26,8 @@ from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.deliver.current_prices import CurrentPrices, read_terms
 from alerts.models import Alert, ChannelDelivery, Notification
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import fetch_tuples, run
+from jobs.messages import dumps
 from pricing.money.amounts import format_price
 
 log = structlog.get_logger(__name__)
@@ -302,6 +303,23 @@ class PriceCheckChanges:
 
     def write(self) -> None:
         fields = (*PRICE_FIELDS, "state", "settled_at", "withdrawn", "unsent_reason", "was_fired", "previous_price")
-        Notification.objects.bulk_update(self.notifications.values(), [*fields, "previous_at"], batch_size=500)
+        _save_columns("alerts_notification", self.notifications.values(), [*fields, "previous_at"])
         self.memories.write()
-        ChannelDelivery.objects.bulk_update(self.deliveries.values(), ["state", "settled_at", "answer"], batch_size=500)
+        _save_columns("alerts_channeldelivery", self.deliveries.values(), ["state", "settled_at", "answer"])
+
+
+SAVE_COLUMNS = """
+UPDATE {table} stored SET {assignments} FROM jsonb_populate_recordset(NULL::{table}, %s::jsonb) changed
+WHERE stored.id = changed.id
+"""
+
+
+def _save_columns(table: str, rows: Collection[Notification | ChannelDelivery], columns: Sequence[str]) -> None:
+    """Saves these columns in one statement. `bulk_update` would take an email with 5,000 wines past its time limit."""
+    if not rows:
+        return
+    changed = []
+    for row in rows:
+        changed.append({name: getattr(row, name) for name in ("id", *columns)})
+    assignments = ", ".join(f"{name} = changed.{name}" for name in columns)
+    run(SAVE_COLUMNS.format(table=table, assignments=assignments), [dumps(changed)], keep_plan=False)
