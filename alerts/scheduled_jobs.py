@@ -23,6 +23,7 @@ DELETED_AT_ONCE = 200  # each with some hundred decisions
 ROWS_AT_ONCE = 2_000
 LONGEST_MONTH = timedelta(days=31)
 PEOPLE_AT_ONCE = 100
+TIME_FOR_A_CHUNK = timedelta(seconds=30)
 PENDING_KEPT = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS + 1)
 
 
@@ -36,8 +37,15 @@ def end_snoozes(run: Run) -> None:
     chunks.once(waiting.request_all_reports, of="shops with news to report")
     chunks.repeat(lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
     chunks.repeat(lambda: services.recheck_held_back(now=database.now()), of="alerts checked again")
-    chunks.repeat(lambda: rechecks.recheck_held_back_wines(now=database.now()), of="wines checked again")
     chunks.repeat(services.recheck_outdated_searches, of="searches checked again")
+    chunks.repeat(lambda: _recheck_wines_in_time(run), of="wines checked again")
+
+
+def _recheck_wines_in_time(run: Run) -> int:
+    """Leaves the rest to the next run if time is short, since a few broad searches can hold back very much."""
+    if run.remaining() < TIME_FOR_A_CHUNK:
+        return 0
+    return rechecks.recheck_held_back_wines(now=database.now())
 
 
 def purge_deleted(run: Run) -> None:

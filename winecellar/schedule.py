@@ -69,7 +69,7 @@ SCHEDULE = [
     # Deletes removed cards and the customers of erased accounts at the payment provider.
     Job("payment-removals", "*/5 * * * *", cards.run_deletions,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE, attempts=1),
-    # Rechecks alerts whose snooze has ended, and news that was held back.
+    # Rechecks alerts whose snooze has ended, and news that was held back. Asks again for reports that have failed.
     Job("alert-snoozes", "*/5 * * * *", alerts_scheduled_jobs.end_snoozes,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Sends one email to each user with an alert for a wine that is no longer listed.

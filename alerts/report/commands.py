@@ -56,6 +56,7 @@ def publish_reports(reports: Sequence[PersonsReport], attributes: EventAttribute
     with pipelined():
         for start in range(0, len(reports), CHUNK):
             chunk = reports[start : start + CHUNK]
+            # Before the emails' commands, which deliver/channels/report_pushes.py finds by the time of these rows.
             inserted = _insert_deliveries(chunk)
             publish([_email_command(report, passed_on) for report in chunk])
             deliveries = inserted.fetchall()

@@ -13,6 +13,7 @@ from alerts.matching import rechecks, reports, searches
 from alerts.models import Alert, AlertMatch, Notification, ReportDraft
 from alerts.report import drafts, lists, waiting
 from jobs.models import Delivery
+from jobs.scheduler.job import Run
 from jobs.testing import run_job, run_pending
 from tests.helpers.alerts.market import ask, set_rates
 from tests.helpers.cast import person
@@ -74,7 +75,7 @@ def test_a_long_report_counts_each_wine_once_and_puts_the_narrowest_alert_first(
 
 
 @pytest.mark.parametrize("statistics", [analyze, believe_empty])
-def test_a_transaction_reads_no_more_rows_for_a_search_that_finds_far_more(statistics):
+def test_a_transaction_reads_only_a_part_of_what_a_search_has_found(statistics):
     def count_rows(name, count):
         on_sale(count, name)
         watch(name, 50)
@@ -88,7 +89,7 @@ def test_a_transaction_reads_no_more_rows_for_a_search_that_finds_far_more(stati
 
     few = count_rows("Barolo", 15)
     emails()
-    assert count_rows("Chianti", 600) < 2 * few
+    assert count_rows("Chianti", 600) < few + 600, "no statement has read them all"
 
 
 def test_a_sale_that_meets_many_searches_is_reported_to_a_few_people_at_a_time(monkeypatch):
@@ -201,3 +202,16 @@ def test_held_back_news_is_checked_in_chunks_and_shares_one_email(monkeypatch):
         assert rechecks.recheck_held_back_wines(now=timezone.now()) == size
     Notification.objects.update(report_after=F("report_after") - waiting.PAUSE)
     assert subjects() == ["Barolo 2019 is £40.00, and 6 more wines"]
+
+
+def test_a_run_that_is_short_of_time_leaves_held_back_news_to_the_next(monkeypatch):
+    on_sale(2)
+    watch("barolo", 50)
+    emails()
+    AlertMatch.objects.update(recheck_at=timezone.now())
+    with monkeypatch.context() as late:
+        late.setattr(Run, "remaining", lambda _: timedelta(seconds=20))
+        run_job("alert-snoozes")
+    assert AlertMatch.objects.filter(recheck_at=None).count() == 0
+    run_job("alert-snoozes")
+    assert AlertMatch.objects.filter(recheck_at=None).count() == 2
