@@ -20,38 +20,40 @@ MATCHES_AT_ONCE = 2_000
 
 
 def decide_and_report(
-    triggers: Sequence[Trigger], wines: AlertWines, *, now: datetime, expects_more: bool = False
+    triggers: Sequence[Trigger], wines: AlertWines, *, now: datetime, paused_user_id: int | None = None
 ) -> None:
     """Evaluates the alerts in `wines` for these triggers. What they find waits for the rest of its list."""
     if wines:
         notifications = decide_on_alerts(sorted(wines), wines, triggers, now=now)
-        let_wait(notifications, now=now, expects_more=expects_more)
+        let_wait(notifications, now=now, paused_user_id=paused_user_id)
 
 
-def recheck(wines: AlertWines, occasion: Occasion, *, now: datetime, expects_more: bool = False) -> None:
+def recheck(wines: AlertWines, occasion: Occasion, *, now: datetime, paused_user_id: int | None = None) -> None:
     triggers = [Trigger(new_event_id(), occasion, alert_id=alert_id) for alert_id in wines]
-    decide_and_report(triggers, wines, now=now, expects_more=expects_more)
+    decide_and_report(triggers, wines, now=now, paused_user_id=paused_user_id)
 
 
 @transaction.atomic
 def recheck_held_back_wines(*, now: datetime) -> int:
     """Reports news that was held back, if it still stands. Returns the number of wines that it has looked at.
 
-    Takes at most MATCHES_AT_ONCE, and locks their alerts first. If more may follow, the news pauses, so that it shares
-    an email with the rest.
+    Takes at most MATCHES_AT_ONCE, and locks their alerts first. If more may follow, the last person's news pauses, so
+    that it shares an email with their other wines.
     """
     # The others are checked when they are on again, and that reports all their wines together.
     is_on = Q(alert__state__in=[Alert.State.ARMED, Alert.State.FIRED], alert__deleted_at=None)
     due = AlertMatch.objects.filter(is_on, recheck_at__lte=now)
     alert_ids = dict(due.order_by("alert__user_id").values_list("pk", "alert")[:MATCHES_AT_ONCE])
     alerts = Alert.objects.filter(pk__in=set(alert_ids.values())).order_by("pk")
-    list(alerts.select_for_update(no_key=True).values_list("pk"))
+    owner_ids = list(alerts.select_for_update(no_key=True).values_list("user", flat=True))
+    is_full = len(alert_ids) == MATCHES_AT_ONCE
+    paused_user_id = max(owner_ids, default=None) if is_full else None
 
     chunk = due.filter(pk__in=alert_ids.keys())
     found: dict[int, list[str]] = defaultdict(list)
     for alert_id, wine_id in chunk.values_list("alert", "wine"):
         found[alert_id].append(wine_id)
     wines = {alert_id: tuple(wine_ids) for alert_id, wine_ids in found.items()}
-    recheck(wines, Occasion.RECHECK, now=now, expects_more=len(alert_ids) == MATCHES_AT_ONCE)
+    recheck(wines, Occasion.RECHECK, now=now, paused_user_id=paused_user_id)
     chunk.update(recheck_at=None)
     return len(alert_ids)

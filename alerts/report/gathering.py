@@ -29,12 +29,16 @@ def report_new(
     let_wait(later, now=now)
 
 
-def let_wait(notifications: Sequence[NewNotification], *, now: datetime, expects_more: bool = False) -> None:
-    """Lets notifications wait for the rest of their list, and asks for its report. With `expects_more`, all pause."""
+def let_wait(notifications: Sequence[NewNotification], *, now: datetime, paused_user_id: int | None = None) -> None:
+    """Lets notifications wait for the rest of their list, and asks for its report.
+
+    Those of `paused_user_id` pause, because the caller has more for that person.
+    """
     alike: dict[tuple[str, datetime], list[int]] = defaultdict(list)
     for each in notifications:
         merchant_id = "" if each.is_alert_pending else each.origin.merchant_id
-        report_after = now + waiting.PAUSE if expects_more or _pauses(each, now) else now
+        is_paused = each.user_id == paused_user_id or _pauses(each, now)
+        report_after = now + waiting.PAUSE if is_paused else now
         alike[merchant_id or waiting.NO_MERCHANT, report_after].append(each.id)
     for (merchant_id, report_after), ids in alike.items():
         Notification.objects.filter(pk__in=ids).update(awaited_merchant_id=merchant_id, report_after=report_after)

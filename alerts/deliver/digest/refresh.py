@@ -140,6 +140,8 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
             of_person = fired.pop(digest.user_id, FiredAlerts())
             if digest.days == 1 and not of_person.is_only_email:
                 of_person = FiredAlerts()
+            if week.surplus_count and not of_person.alerts:
+                surplus.collect_again(digest)
             week = of_person.add_to(week)
         if week.is_news:
             digest.facts = content.to_json(week)

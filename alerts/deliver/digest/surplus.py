@@ -7,12 +7,12 @@ from contextlib import AbstractContextManager
 from datetime import datetime, timedelta
 from typing import Any
 
-from django.db.models import Count, Q, QuerySet, Window
+from django.db.models import Count, Exists, OuterRef, Q, QuerySet, Window
 from django.db.models.functions import Coalesce, RowNumber
 from django.utils import timezone
 
 from alerts.deliver.price_check import check_prices
-from alerts.models import Notification
+from alerts.models import Alert, AlertMatch, Digest, Notification
 
 State = Notification.State
 Fenced = Callable[[], AbstractContextManager[Any]]
@@ -20,7 +20,7 @@ Fenced = Callable[[], AbstractContextManager[Any]]
 NOTIFICATIONS_PER_SUMMARY = 500
 ONLY_COUNTED = "Your summary has too many wines to name this one."
 LONGEST_RUN = timedelta(hours=3)  # of the job that settles a surplus and then creates its summary, with its retries
-NEWEST_FIRST = ("-created_at", "-pk")
+NEWEST_FIRST = ("-created_at", "new_price", "-pk")  # of those that were found together, the cheapest
 
 
 def load_first(notifications: QuerySet[Notification]) -> tuple[list[Notification], dict[int, int]]:
@@ -29,7 +29,7 @@ def load_first(notifications: QuerySet[Notification]) -> tuple[list[Notification
     rows = list(_with_wines(_in_turns(notifications.exclude(alert__user__in=crowded_ids))))
     surplus_counts = {}
     for user_id in crowded_ids:
-        of_person = notifications.filter(alert__user=user_id)
+        of_person = notifications.filter(Q(state=State.COLLECTED) | _is_still_met(), alert__user=user_id)
         first = list(_with_wines(_in_turns(of_person))[:NOTIFICATIONS_PER_SUMMARY])
         wine_count = of_person.order_by().values_list(Coalesce("vintage", "alert__wine")).distinct().count()
         surplus_counts[user_id] = wine_count - len({row.wine_id for row in first})
@@ -62,8 +62,22 @@ def _settle_chunk(ids: list[int], *, room: int, now: datetime) -> int:
 
 
 def is_fresh_surplus(now: datetime) -> Q:
-    """Selects the notifications that were settled for the summary that is being created."""
+    """Selects the notifications that were settled for a summary that is created at this time."""
     return Q(unsent_reason=ONLY_COUNTED, settled_at__gt=now - LONGEST_RUN)
+
+
+def collect_again(digest: Digest) -> None:
+    """Lets the next summary take the surplus of this one, all of whose own wines have ended before it was sent."""
+    settled = Notification.objects.filter(is_fresh_surplus(digest.created_at), alert__user=digest.user_id)
+    ids = list(_in_turns(settled.filter(_is_still_met())).values_list("pk", flat=True)[:NOTIFICATIONS_PER_SUMMARY])
+    Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, unsent_reason="")
+
+
+def _is_still_met() -> Q:
+    """Selects the notifications whose wine met its alert when it was last matched. That needs no prices."""
+    wine = Coalesce(OuterRef("vintage"), OuterRef("alert__wine"))
+    match = AlertMatch.objects.filter(alert=OuterRef("alert"), wine=wine, state=AlertMatch.State.FIRED)
+    return Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
 
 
 def _find_people_with_surplus(notifications: QuerySet[Notification]) -> list[int]:

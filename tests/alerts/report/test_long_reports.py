@@ -190,6 +190,8 @@ def test_a_batch_checks_a_limited_number_of_wines_however_many_searches_are_new(
 
 
 def test_held_back_news_is_checked_in_chunks_and_shares_one_email(monkeypatch):
+    on_sale(1, "Chianti")
+    watch("chianti", 50, owner="bob")
     on_sale(7)
     watch("barolo", 50)
     emails()
@@ -197,9 +199,11 @@ def test_held_back_news_is_checked_in_chunks_and_shares_one_email(monkeypatch):
     monkeypatch.setattr(waiting, "PAUSE", timedelta(hours=1))
     monkeypatch.setattr(rechecks, "MATCHES_AT_ONCE", 3)
     Alert.objects.update(last_notified_at=F("last_notified_at") - timedelta(days=1))
-    for size in (3, 3, 1, 0):
-        assert emails() == []
+    assert rechecks.recheck_held_back_wines(now=timezone.now()) == 3
+    assert [email.to for email in emails()] == [[person("bob").email]]
+    for size in (3, 2, 0):
         assert rechecks.recheck_held_back_wines(now=timezone.now()) == size
+        assert emails() == []
     Notification.objects.update(report_after=F("report_after") - waiting.PAUSE)
     assert subjects() == ["Barolo 2019 is £40.00, and 6 more wines"]
 

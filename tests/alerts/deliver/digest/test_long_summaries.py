@@ -79,13 +79,23 @@ def digest_address():
 def test_wines_whose_sale_has_ended_neither_count_nor_take_the_place_of_others():
     subscriber("daily")
     wines = find_barolos()
-    send_list(dict.fromkeys(wines[5:], 55))
-    assert summarize("daily").subject == "Barolo 2004 and 4 more are at your price"
+    send_list(dict.fromkeys(wines[:5], 55))
+    assert summarize("daily").subject == "Barolo 2005 and 4 more are at your price"
     assert AlertMatch.objects.filter(state="armed").count() == 5
 
 
-def test_the_week_counts_the_wines_that_had_their_own_email():
-    find_barolos()
+def test_the_week_counts_the_wines_that_had_their_own_email_and_are_still_on_sale():
+    send_list(dict.fromkeys(find_barolos()[:4], 55))
+    emails()
     summary = summarize("weekly")
-    assert summary.subject == "Your week: 10 alerts"
-    assert "See 6 more" in summary.body
+    assert summary.subject == "Your week: 6 alerts"
+    assert "See 2 more" in summary.body
+
+
+def test_the_next_summary_has_the_others_if_all_its_wines_end_before_it_is_sent():
+    subscriber("daily")
+    wines = find_barolos()
+    generate.run_daily(DailyRun(FRIDAY - timedelta(hours=16)))
+    send_list(dict.fromkeys(wines[:4], 55))
+    assert emails("digest-delivery") == []
+    assert summarize("daily").subject.startswith("Barolo 2004 and")
