@@ -25,7 +25,17 @@ from django.db import transaction
 from jobs.errors import LeaseLostError
 from jobs.lib.garbage_collection import gc_disabled
 from pricing import labels
-from pricing.catalogues import completeness, corrected_columns, diff, leases, missing_rows, report, row_source, staging
+from pricing.catalogues import (
+    completeness,
+    corrected_columns,
+    diff,
+    leases,
+    missing_rows,
+    report,
+    row_source,
+    staging,
+    stray_offers,
+)
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
@@ -33,7 +43,7 @@ from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
-from pricing.listings import list_checks, shop_products, shown_prices
+from pricing.listings import list_waits, shop_products, shown_prices
 from pricing.listings import services as listings_services
 from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
@@ -342,7 +352,12 @@ def _record(
             digests[raw.source_id] = row.digests
     raws = {raw.source_id: raw for raw in rows.values()}
     listings = shop_products.find_for_file(file.merchant, prices, now=now)
-    settled = shown_prices.settle(file.merchant, prices, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
+    if file.has_format(Format.SHOPIFY_TEXT):
+        uncounted = {source_id: each for source_id, each in listings.items() if not raws[source_id].availability}
+        prices = shop_products.keep_sold_out(file.merchant, prices, uncounted)
+    current = list_waits.drop_outdated(file, prices)
+    outdated = len(prices) - len(current)
+    settled = shown_prices.settle(file.merchant, current, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
     prices, doubted = settled.prices, _reject_doubted(settled, raws)
     rejected += doubted
     problems.add("taken", [rejection_problem(row, raws[row.source_id]) for row in doubted])
@@ -361,14 +376,14 @@ def _record(
         no_arrivals=file.first_readable,
         now=now,
     )
-    shown_prices.ask_list(file.merchant, settled, listings, now=now)
+    list_waits.end_answered(file, prices, listings)
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)
     details = {price.source_id: price.listed for price in prices}
     unmatched = [result.source_id for result in results if result.kept is KeptReason.UNMATCHED]
     by_id = {each: unmatched_problem(unmatched_reason(details[each]), raws[each]) for each in unmatched}
     problems.add("taken", by_id.values())
     problems.add("wines", [by_id[each] for each in _find_matched_before(file, unmatched)])
-    return Counter(map(_count_name, results)) + Counter(rejected=len(rejected))
+    return Counter(map(_count_name, results)) + Counter(rejected=len(rejected), stale=outdated)
 
 
 def _read_row_name(raw: RawRow) -> RowName:
@@ -472,11 +487,11 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
     with transaction.atomic():
         leases.renew(file)
         if not file.nameless:
-            gone = source_ids
+            gone = list_waits.drop_awaited(file, source_ids)
             if not file.is_sent and not file.is_correction:
                 gone = listings_services.mark_missing(
                     merchant=file.merchant,
-                    source_ids=source_ids,
+                    source_ids=gone,
                     at=row_time(file.as_of, file.rows + 1),
                     attributes={"catalogue_file": str(file.pk)},
                     now=now,
@@ -505,12 +520,16 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         corrected_columns.unlist_wrong_wines(file, now=now)
     if file.is_sent and not file.late:
         missing_rows.review(file, now=now)
+    if file.is_shop_list and file.is_complete:
+        stray_offers.lapse(file, now=now)
     with transaction.atomic():
         leases.renew(file)
         if file.is_complete:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
         if file.is_sent and file.is_partial:
-            list_checks.ask_for_check(file.merchant, now=now)
+            list_waits.ask_for_list(file.merchant, now=now)
+        if file.is_shop_list and not file.is_partial:
+            list_waits.finish_list(file, partial(staging.find_listed, file.stage))
         if remark := describe_disagreements(file.merchant_id):
             file.settings = {**(file.settings or {}), "years_remark": remark}
             file.save(update_fields=["settings"])

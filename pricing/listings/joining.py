@@ -16,7 +16,8 @@ from pricing.times import ALWAYS
 
 REASON = "listed twice"
 NEWEST_COLUMNS = (
-    *("price", "currency", "tax", "occurred_at", "entered_price", "shown_price", "missing_since"),
+    *("price", "currency", "tax", "occurred_at", "missing_since"),
+    *state.PAIR_COLUMNS,
     *state.STOCK_COLUMNS,
 )
 

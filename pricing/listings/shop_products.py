@@ -11,14 +11,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 
-from django.db.models import Q, QuerySet
+from django.db.models import F, Q, QuerySet
 
 from jobs.lib.database import execute
 from pricing.listings import joining, state
-from pricing.models import Listing, Merchant
+from pricing.models import AnyOffer, Listing, Merchant
 from pricing.names.listed import ListedPrice
 
 RENAME = """
@@ -39,6 +40,12 @@ def by_system_id(merchant_id: str, system_ids: Collection[str]) -> QuerySet[List
     return Listing.objects.filter(has_system_id | Q(source_id__any_of=system_ids), merchant=merchant_id)
 
 
+def load_by_system_id(merchant_id: str, system_ids: Collection[str]) -> dict[str, Listing]:
+    """Returns the newest listing of each of these products, without a lock."""
+    rows = state.with_confirmation(by_system_id(merchant_id, system_ids))
+    return {listing.system_id or listing.source_id: listing for listing in rows.order_by("occurred_at")}
+
+
 def find_for_file(merchant: Merchant, prices: Sequence[ListedPrice], *, now: datetime) -> dict[str, Listing]:
     """Locks the listings of a file's rows, and gives them the rows' IDs. Returns them by these."""
     products = [price for price in prices if price.is_shop_product or price.pair]
@@ -49,6 +56,20 @@ def find_for_file(merchant: Merchant, prices: Sequence[ListedPrice], *, now: dat
     listings = _join_copies(merchant, products, stored, now)
     _rename(merchant, listings)
     return listings
+
+
+def keep_sold_out(
+    merchant: Merchant, rows: Sequence[ListedPrice], uncounted: Mapping[str, Listing]
+) -> list[ListedPrice]:
+    """Marks an export's rows as sold out if a webhook or the shop's list has said so, and they have no quantity.
+
+    `uncounted` are the listings of the rows without one, by source ID. An offer that has only lapsed may return.
+    """
+    ended = [listing for listing in uncounted.values() if listing.system_id and listing.price is None]
+    offers = AnyOffer.objects.filter(merchant=merchant, wine__in=[listing.wine_id for listing in ended])
+    lapsed = set(offers.filter(withdrawn_at=F("lapsed_at")).values_list("wine_id", "terms"))
+    sold_out = {listing.source_id for listing in ended if (listing.wine_id, listing.terms) not in lapsed}
+    return [replace(row, in_stock=False) if row.source_id in sold_out else row for row in rows]
 
 
 class WebhookListings(NamedTuple):

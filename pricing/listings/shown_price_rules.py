@@ -17,11 +17,15 @@ from pricing.names.listed import PricePair
 
 
 class ShopEvidence(NamedTuple):
-    """Whether we can read a shop's list, and how many of its products show their entered price, or that with VAT."""
+    """Whether we can read a shop's list, and how many of its products show their entered price, or that with VAT.
+
+    `has_lost_list`: we have waited for its list in vain.
+    """
 
     has_list: bool
     as_entered: int = 0
     with_tax: int = 0
+    has_lost_list: bool = False
 
     @property
     def adds_tax(self) -> bool:
@@ -48,13 +52,31 @@ def settle(sent: PricePair, known: PricePair, shop: ShopEvidence, *, is_export: 
     return None
 
 
+def pair_answer(waiting: Decimal, shown: Decimal) -> PricePair:
+    """Pairs a price that has waited with the list's. It may have changed in between, so VAT is only assumed."""
+    if is_same_or_taxed(waiting, shown):
+        return PricePair(waiting, shown, is_assumed=waiting != shown)
+    return PricePair(shown=shown)
+
+
+def is_same_or_taxed(entered: Decimal, shown: Decimal) -> bool:
+    return entered == shown or find_tax_factor(entered, shown) is not None
+
+
+def learn_from_sale(known: PricePair, *, entered: Decimal | None, regular: Decimal | None) -> PricePair:
+    """Returns what we know after a sale from the very price that the list had: visitors saw that one as entered."""
+    if entered != regular and known == PricePair(shown=regular):
+        return PricePair(regular, regular)
+    return known
+
+
 def _pair_listed_price(shown: Decimal | None, known: PricePair) -> PricePair:
     """Keeps the entered price only if it belongs to the price in the shop's list."""
     if known.entered is None or shown is None:
         return PricePair(shown=shown)
-    is_unchanged = shown == known.shown
-    is_answer = known.shown is None and (shown == known.entered or _find_factor(known.entered, shown) is not None)
-    if is_unchanged or is_answer:
+    if shown == known.shown:
+        return known
+    if known.shown is None and (shown == known.entered or _find_factor(known.entered, shown)):
         return PricePair(known.entered, shown)
     return PricePair(shown=shown)
 
@@ -64,7 +86,7 @@ def _settle_without_list(
 ) -> PricePair | None:
     as_entered = PricePair(entered, entered)
     if known.shown is None:
-        if is_export and shop.adds_tax:
+        if shop.adds_tax and (is_export or shop.has_lost_list):
             return None
         return PricePair(entered)
     if known.entered is None:  # we know the product only from a list that we can no longer read
@@ -78,7 +100,7 @@ def _settle_without_list(
 
 def _add_same_tax(entered: Decimal, known: PricePair) -> PricePair | None:
     """Calculates the shown price with the rate of VAT that the product had at its last price."""
-    if known.entered is None or known.shown is None:
+    if known.entered is None or known.shown is None or known.is_assumed:
         return None
     factor = _find_factor(known.entered, known.shown)
     if factor is None:

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime
+from decimal import Decimal
 from typing import NamedTuple
 
 from django.db.models import Count, F, Q
 
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
-from pricing.listings import list_checks, shown_price_rules, state
+from pricing.listings import list_waits, shown_price_rules, state
 from pricing.listings.shown_price_rules import ShopEvidence
 from pricing.models import Listing, Merchant
 from pricing.money.tax_rates import MIN_TAX_FACTOR, find_tax_factor
@@ -30,13 +30,25 @@ class SettledPrices(NamedTuple):
 
 
 def settle(
-    merchant: Merchant, prices: Sequence[ListedPrice], listings: Mapping[str, Listing], *, is_export: bool = False
+    merchant: Merchant,
+    prices: Sequence[ListedPrice],
+    listings: Mapping[str, Listing],
+    *,
+    is_export: bool = False,
+    has_lost_list: bool = False,
 ) -> SettledPrices:
-    """Sorts the prices into those that we know and those in doubt. `listings` are by source ID. Changes nothing."""
+    """Sorts the prices into those that we know and those in doubt. `listings` are by source ID. Changes nothing.
+
+    `has_lost_list`: the prices have waited for the shop's list in vain.
+    """
     shop = ShopEvidence(has_list=False)
     if any(price.pair and price.pair.shown is None for price in prices):
-        needs_counts = is_export or any(each.shown_price and not each.entered_price for each in listings.values())
-        shop = load_evidence(merchant, needs_counts=needs_counts)
+        is_only_listed = any(each.shown_price and not each.entered_price for each in listings.values())
+        needs_counts = is_export or has_lost_list or is_only_listed
+        shop = load_evidence(merchant, needs_counts=needs_counts, has_lost_list=has_lost_list)
+    from_list = [price.system_id for price in prices if price.pair and price.pair.entered is None]
+    waiting = list_waits.waiting_prices(merchant, from_list) if from_list else {}
+
     settled = SettledPrices([], [], shop.has_list)
     for price in prices:
         if price.pair is None:
@@ -44,9 +56,13 @@ def settle(
             continue
         listing = listings.get(price.source_id)
         known = state.price_pair(listing) if listing else PricePair()
+        known = shown_price_rules.learn_from_sale(known, entered=price.pair.entered, regular=price.regular_price)
         is_on_sale = listing is not None and listing.price is not None
+        unpublished = waiting.get(price.system_id) or _find_unpublished(listing)
         if is_export and shop.has_list and not is_on_sale:
             pair = None  # the product may have a password, which an export does not show
+        elif unpublished and price.pair.shown and not price.pair.entered:
+            pair = shown_price_rules.pair_answer(unpublished, price.pair.shown)
         else:
             evidence = _evidence_for(price, known, shop, merchant)
             pair = shown_price_rules.settle(price.pair, known, evidence, is_export=is_export)
@@ -59,35 +75,22 @@ def settle(
     return settled
 
 
-def load_evidence(merchant: Merchant, *, needs_counts: bool = True) -> ShopEvidence:
-    has_list = list_checks.has_list(merchant)
+def load_evidence(merchant: Merchant, *, needs_counts: bool = True, has_lost_list: bool = False) -> ShopEvidence:
+    has_list = not has_lost_list and list_waits.has_list(merchant)
     if has_list or not needs_counts:
         return ShopEvidence(has_list)
     counts = Listing.objects.filter(merchant=merchant).aggregate(
         as_entered=Count("pk", filter=Q(shown_price=F("entered_price"))),
         with_tax=Count("pk", filter=Q(shown_price__gte=F("entered_price") * MIN_TAX_FACTOR)),
     )
-    return ShopEvidence(has_list=False, **counts)
+    return ShopEvidence(has_list=False, has_lost_list=has_lost_list, **counts)
 
 
-def ask_list(merchant: Merchant, settled: SettledPrices, listings: Mapping[str, Listing], *, now: datetime) -> None:
-    """Asks for the shop's list for the doubted prices. Their listings remember them, to be paired with its answer.
-
-    Call it after the other prices are recorded, since the shop's row is locked after wines.
-    """
-    if not (settled.doubted and settled.has_list):
-        return
-    waiting = []
-    for price in settled.doubted:
-        listing = listings.get(price.source_id)
-        if listing is None or state.is_older(price, listing):
-            continue
-        listing.entered_price, listing.shown_price = price.price, None
-        listing.occurred_at = min(price.occurred_at, now)  # a list from before is no answer
-        listing.price_digest = None
-        waiting.append(listing)
-    state.save(waiting)
-    list_checks.ask_for_check(merchant, now=now)
+def _find_unpublished(listing: Listing | None) -> Decimal | None:
+    """Returns an entered price that has been neither shown nor offered, such as that of a draft."""
+    if listing is None or listing.shown_price is not None or listing.entered_price == listing.price:
+        return None
+    return listing.entered_price
 
 
 def _evidence_for(price: ListedPrice, known: PricePair, shop: ShopEvidence, merchant: Merchant) -> ShopEvidence:
@@ -114,7 +117,7 @@ def _with_pair(price: ListedPrice, pair: PricePair, listing: Listing | None, *, 
 
 
 def _infer_tax(pair: PricePair) -> str:
-    if pair.entered is None or pair.shown is None:
+    if pair.entered is None or pair.shown is None or pair.is_assumed:
         return ""
     if find_tax_factor(pair.entered, pair.shown):
         return TAX_INCLUDED

@@ -22,7 +22,8 @@ from pricing.models.offer_details import OFFER_DETAILS, usable_details
 from pricing.names.bottle_sizes import Packing
 from pricing.names.details import Vintage
 from pricing.names.listed import ListedPrice, ListingDetails, PricePair, read_listing
-from pricing.names.matching import Description, describe_listing
+from pricing.names.matching import Description, SoughtWine, describe_listing
+from pricing.names.rewording import is_reworded
 from pricing.terms import Terms
 
 DETAIL_COLUMNS = (
@@ -32,10 +33,11 @@ DETAIL_COLUMNS = (
 PRICE_COLUMNS = ("wine_id", "terms", "tax", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 IDENTITY_COLUMNS = ("system_id", "handle")
+PAIR_COLUMNS = ("entered_price", "shown_price", "is_pair_assumed")
 DIGESTS = ("details_digest", "price_digest")
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS, *IDENTITY_COLUMNS, *DIGESTS),
-    *("tags", "years", "matched_by", "set_aside_at", "in_file", "missing_since", "entered_price", "shown_price"),
+    *("tags", "years", "matched_by", "set_aside_at", "in_file", "missing_since", *PAIR_COLUMNS),
 )
 # The stored name of a case ends with its number of bottles. Without that, its details would count as changed.
 BEFORE_PACK, MAX_NAME_OF_CASE = " | ", 490
@@ -51,11 +53,12 @@ class RowDigests(NamedTuple):
 
 
 def locking_rows() -> QuerySet[Listing]:
-    """Returns listings that are locked when they are read, always in the same order.
+    """Returns listings that are locked when they are read, always in the same order."""
+    return with_confirmation(Listing.objects.select_for_update(of=("self",)).order_by("source_id"))
 
-    Their attribute `confirmed_at` is the time of the last complete catalogue file.
-    """
-    rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
+
+def with_confirmation(rows: QuerySet[Listing]) -> QuerySet[Listing]:
+    """Adds the attribute `confirmed_at`: the time of the last complete catalogue file."""
     return rows.annotate(confirmed_at=F("merchant__catalogue_settings__as_of"))
 
 
@@ -72,7 +75,7 @@ def lock_removed(merchant: Merchant, removed: str) -> None:
 
 
 def price_pair(listing: Listing) -> PricePair:
-    return PricePair(listing.entered_price, listing.shown_price)
+    return PricePair(listing.entered_price, listing.shown_price, listing.is_pair_assumed)
 
 
 def listing_details(listing: Any) -> ListingDetails:
@@ -111,6 +114,19 @@ def keep_suffix(listed: ListingDetails, earlier: ListingDetails) -> ListingDetai
 def describe_stored(listing: Listing) -> Description:
     shop = listing.merchant
     return describe_listing(listing_details(listing), shop=shop.name, default_size_ml=shop.default_size_ml)
+
+
+def is_other_wine(listed: ListingDetails, listing: Listing) -> bool:
+    """Returns whether new details are more than a rewording, so that the listing's price does not apply to them."""
+    stored = listing_details(listing)
+    if listed == stored:
+        return False
+    shop = listing.merchant
+    new = describe_listing(listed, shop=shop.name, default_size_ml=shop.default_size_ml)
+    old = describe_stored(listing)
+    if (new.vintage, new.size_ml, listed.terms) != (old.vintage, old.size_ml, stored.terms):
+        return True
+    return listed.name != stored.name and not is_reworded(SoughtWine(new), SoughtWine(old))
 
 
 def detail_values(listed: ListingDetails) -> ColumnValues:
@@ -169,7 +185,7 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         listing.in_file, listing.details_digest, listing.price_digest = True, digests.details, digests.price
     listing.price, listing.currency, listing.occurred_at = price, new.currency, new.occurred_at
     if new.pair:
-        listing.entered_price, listing.shown_price = new.pair.entered, new.pair.shown
+        listing.entered_price, listing.shown_price, listing.is_pair_assumed = new.pair
     quantity = None if price is None else new.quantity
     if listing.quantity != quantity:
         listing.quantity, listing.counted_at = quantity, new.occurred_at
@@ -199,6 +215,15 @@ def remove_price(listing: Listing, at: datetime) -> bool:
     # A repeated removal still counts as newer than a price from between the two.
     listing.price, listing.quantity, listing.occurred_at, listing.price_digest = None, None, at, None
     return had_price
+
+
+def expect_row(listings: Sequence[Listing]) -> None:
+    """Makes the next file record the rows of these listings, even if they have not changed."""
+    confirmed = [listing for listing in listings if listing.price_digest is not None]
+    for listing in confirmed:
+        listing.occurred_at = last_update(listing)
+        listing.price_digest = None
+    save(confirmed)
 
 
 def is_older(new: ListedPrice, listing: Listing) -> bool:

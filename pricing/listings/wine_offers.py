@@ -19,7 +19,7 @@ from django.db.models.functions import Coalesce
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
 from pricing.currencies import exchange_rates
 from pricing.listings import state
-from pricing.models import AnyOffer, Listing, Merchant, Wine
+from pricing.models import AnyOffer, Listing, ListWait, Merchant, Wine
 from pricing.models.offer_details import OFFER_DETAILS
 from pricing.names.listed import ListedPrice, observe
 from pricing.offers.services import record_observations, withdraw_offers
@@ -173,7 +173,8 @@ def _select_competing(
     dearer_offer = offers.alias(price=Coalesce("case_price", "native_price", "price_usd")).filter(
         price__gt=OuterRef("price")
     )
-    is_believed = (is_in_recent_file | is_recent) & ~Exists(dearer_offer)
+    is_ahead_of_list = Exists(ListWait.objects.filter(merchant=merchant, system_id=OuterRef("system_id")))
+    is_believed = (is_in_recent_file | is_recent | is_ahead_of_list) & ~Exists(dearer_offer)
     listings = _with_price(merchant, {observed.wine_id for observed in observations})
     return listings.filter(Q(source_id__any_of=source_ids) | is_believed)
 

@@ -50,7 +50,7 @@ from pricing.models.projections import (
     UnreadDocument,
     WineDocument,
 )
-from pricing.models.sources import BotKey, PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
+from pricing.models.sources import BotKey, ListWait, PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
 from pricing.names.display_names import missing_producer, with_producer
 
 __all__ = [
@@ -76,6 +76,7 @@ __all__ = [
     "HeldPrice",
     "IgnoredWebhook",
     "LikelyDuplicate",
+    "ListWait",
     "Listing",
     "Merchant",
     "MissingRow",

@@ -219,6 +219,13 @@ class CatalogueFile(models.Model):
     def is_shop_export(self) -> bool:
         return self.has_format("shopify-text") or self.has_format("woocommerce-text")
 
+    @property
+    def is_shop_list(self) -> bool:
+        """Returns whether it is the list of a followed Shopify or WooCommerce shop."""
+        if self.settings is None or self.is_sent:
+            return False
+        return self.settings["file"]["format"] in ("shopify-json", "woocommerce-json")
+
     def has_format(self, table_format: str) -> bool:
         return any(sheet["format"] == table_format for sheet in self.sheets or ())
 
@@ -343,6 +350,9 @@ class Listing(OfferDetails):
     # Of a WooCommerce product, also while it is sold out.
     entered_price = native_price_field("The price as the merchant has entered it, which may be without VAT.")
     shown_price = native_price_field("The price that the shop’s visitors see.")
+    is_pair_assumed = models.BooleanField(
+        default=False, db_default=False, editable=False, help_text="The shown price came later, with the shop’s list."
+    )
     currency = models.CharField(max_length=3, blank=True)
     terms = terms_field()  # of the offer that gets its price
     tax = tax_field("Whether the listing itself says that its price includes tax.")

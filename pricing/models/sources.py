@@ -11,6 +11,7 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing.events import CHECK_SOURCE, READ_PAGE
+from pricing.models.fields import native_price_field
 
 
 class ShopManager(models.Manager["PriceSource"]):
@@ -189,6 +190,26 @@ class RatesFile(PriceSource):
 
 
 MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource.Kind.RATES: RatesFile}
+
+
+class ListWait(models.Model):
+    """A product that a webhook has changed, until its shop's list has answered. See listings/list_waits.py."""
+
+    pk = models.CompositePrimaryKey("merchant_id", "system_id")
+    merchant = models.ForeignKey(
+        "pricing.Merchant", models.CASCADE, related_name="+", db_index=False, db_constraint=False
+    )
+    system_id = models.TextField()
+    began_at = models.DateTimeField(help_text="When the last such webhook arrived.")
+    replaced = models.JSONField(default=list, help_text="How the product appeared before these webhooks.")
+    entered_price = native_price_field("The webhook’s price, if visitors may see another.")
+    is_urgent = models.BooleanField(default=False, help_text="Whether we read the list early for it.")
+
+    class Meta:
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return f"{self.system_id} of {self.merchant_id}"
 
 
 class BotKey(models.Model):

@@ -71,6 +71,7 @@ class PricePair(NamedTuple):
 
     entered: Decimal | None = None
     shown: Decimal | None = None
+    is_assumed: bool = False  # they came at different times, so their ratio is no evidence of a rate of VAT
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +97,7 @@ class ListedPrice:
     sku: str = ""
     # See listings/shown_prices.py.
     pair: PricePair | None = None
+    regular_price: Decimal | None = None  # as entered; it differs from the price during a sale
     is_restated: bool = False  # the shop has not changed the price; we have only learnt what visitors see
 
     @property

@@ -59,6 +59,7 @@ class ProductFamily:
     shares_stock: bool = False
     variations: frozenset[str] | None = None
     texts: ProductTexts | None = None
+    price_range: tuple[Decimal, ...] = ()  # what a variable product displays: one price, or the lowest and the highest
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +76,7 @@ class ShopUpdate:
     remaining: frozenset[str] = frozenset()
     family: ProductFamily | None = None
     handle: str = ""  # of a Shopify product, if the webhook has all its variants
-    needs_list: bool = False  # only the shop's list can tell which of the product's variations are on sale
+    awaited: frozenset[str] = frozenset()  # variations of which only the shop's list can tell whether they are on sale
 
 
 def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:

@@ -12,13 +12,14 @@ from pricing.fetching.client import FetchError
 from pricing.models import PriceSource
 
 # Before SOURCE_RETRY_DELAYS, if nothing answered: a computer that has just woken up may not have its network yet.
+# Also if a price waits for the shop's list.
 RECONNECT_DELAYS = (timedelta(minutes=2), timedelta(minutes=10))
 
 
-def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
+def retry_delay(source: PriceSource, error: FetchError | None, *, is_list_owed: bool = False) -> timedelta:
     """Returns how long to wait after a failure: longer after each one, and at least as long as the shop asks."""
     is_unreachable = error is not None and error.is_unreachable
-    delays = _all_delays() if is_unreachable else settings.SOURCE_RETRY_DELAYS
+    delays = _all_delays() if is_unreachable or is_list_owed else settings.SOURCE_RETRY_DELAYS
     delay = max(_delay_after(source.failures, delays), timedelta(seconds=error.retry_after if error else 0))
     return delay * random.uniform(1.0, 1.2)  # noqa: S311
 

@@ -1,4 +1,4 @@
-"""Queues the checks of the sources that are due, and deletes old previews and downloads."""
+"""Queues the checks of the sources that are due, follows up list waits, and deletes old previews and downloads."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from jobs.scheduler.job import Run
 from pricing import callbacks
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.shops.downloader import delete_old_downloads
+from pricing.following.sources import open_waits
 from pricing.following.sources.services import check_command, discard
 from pricing.models import PriceSource, RatesFile
 
@@ -39,6 +40,7 @@ def queue_due_sources(run: Run) -> None:
         parameters = {"give_up_after": settings.SOURCE_QUEUE_TIMEOUT, "limit": settings.SOURCES_PER_RUN}
         due = list(PriceSource.objects.raw(CLAIM_DUE, parameters))
         publish([check_command(source) for source in due])
+    open_waits.follow_up(run, now)
     is_expired = Q(followed_at=None, created_at__lt=now - settings.SOURCE_PREVIEW_RETENTION)
     for expired in [*PriceSource.shops.filter(is_expired), *RatesFile.objects.filter(is_expired)]:
         with run.fenced():

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 import structlog
 from django.conf import settings
 from django.db import transaction
-from django.db.models import QuerySet
+from django.db.models import Exists, OuterRef, QuerySet
 from django.utils import timezone
 
 from jobs.lib.database import execute
@@ -27,6 +27,7 @@ from pricing.following.shops.price_lists import NoPriceListError, PriceList, Sho
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
 from pricing.following.sources.retries import retry_delay
+from pricing.listings import list_waits
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http
@@ -83,7 +84,7 @@ def save_failure(source: PriceSource, reason: str, error: FetchError | None = No
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk).update(
             checked_at=now,
-            due_at=now + retry_delay(source, error),
+            due_at=now + retry_delay(source, error, is_list_owed=list_waits.is_list_owed(source)),
             early_at=None,
             resumes_at=None,
             failures=source.failures + 1,
@@ -250,8 +251,8 @@ def queue_import(file: CatalogueFile) -> None:
 
 
 def find_merchant(found: PriceList) -> Merchant:
-    """Returns the merchant with the shop's website, or creates one. Raises SourceRefusedError."""
-    for merchant in merchants_at(found.website):
+    """Returns the merchant with the shop's website or its webhooks, or creates one. Raises SourceRefusedError."""
+    for merchant in [*merchants_at(found.website), *_find_by_webhooks(found)]:
         source = PriceSource.shops.filter(merchant=merchant).select_related("file").first()  # the only one
         if source and _is_other_shop(source, found):
             continue
@@ -264,11 +265,22 @@ def find_merchant(found: PriceList) -> Merchant:
             if is_importing(source, timezone.now()) or current_listings(source).exists():
                 raise SourceRefusedError(f"We are still removing the offers of {source}. Try again in a minute.")
             source.delete()
+        if not merchant.website:
+            merchant.website = found.website
+            merchant.save(update_fields=["website"])
         return merchant
     name = found.name
     if Merchant.objects.filter(name=name).exists() and merchants_at(found.website):  # its host may be taken too
         name = found.url.partition("://")[2]
     return create_merchant(website=found.website, name=name, currency=found.facts.get("currency", ""))
+
+
+def _find_by_webhooks(found: PriceList) -> QuerySet[Merchant]:
+    """Returns the merchants without a website whose webhooks have linked to the shop, the oldest first."""
+    shop = re.escape(f"{host_of(found.website)}{found.folder.rstrip('/')}/")
+    products = Listing.objects.filter(merchant=OuterRef("pk")).exclude(system_id="")
+    links_to_shop = Exists(products.filter(url__iregex=rf"^https?://(www\.)?{shop}"))
+    return Merchant.objects.filter(links_to_shop, website="").order_by("created_at")
 
 
 def _is_other_shop(source: PriceSource, found: PriceList) -> bool:

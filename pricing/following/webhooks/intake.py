@@ -29,7 +29,7 @@ from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.listings import list_checks, shop_products, shown_prices
+from pricing.listings import list_waits, shop_products, shown_prices
 from pricing.listings import services as listings_services
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.models import Merchant
@@ -94,12 +94,13 @@ def record_update(
         listings = {listing.source_id: listing for listing in found.by_system_id.values()}
         settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
         doubted = [price.source_id for price in settled.doubted]
+        unpriced = list_waits.hold_prices(merchant, settled.doubted, found.by_system_id, now=now)
         results = listings_services.record_prices(
             merchant=merchant,
-            prices=settled.prices,
+            prices=[*settled.prices, *unpriced],
             removed=update.removed,
             removed_at=update.occurred_at,
-            remaining=[*doubted, *(source_ids.get(each, each) for each in update.remaining)],
+            remaining=[source_ids.get(each, each) for each in update.remaining],
             has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
             attributes=attributes,
             now=now,
@@ -113,9 +114,15 @@ def record_update(
                 attributes=attributes,
                 now=now,
             )
-        shown_prices.ask_list(merchant, settled, listings, now=now)
-        if update.needs_list:
-            list_checks.ask_for_check(merchant, now=now)
+        list_waits.begin(
+            merchant,
+            before=found.by_system_id,
+            certain=settled.prices,
+            doubted=settled.doubted,
+            awaited=update.awaited,
+            now=now,
+        )
+    results = [result for result in results if result.source_id not in doubted]
     results += [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted]
     system_ids = {source_id: system_id for system_id, source_id in source_ids.items()}
     return [replace(result, source_id=system_ids.get(result.source_id, result.source_id)) for result in results]

@@ -2,8 +2,15 @@
 
 from dataclasses import dataclass, field
 from decimal import Decimal
+from typing import NamedTuple
 
 BOTTLE, MAGNUM = "75cl", "150cl"
+
+
+class ShopWine(NamedTuple):
+    cuvee: int
+    size_ml: int = 750
+    year: int = 2019
 
 
 @dataclass(eq=False)
@@ -31,10 +38,12 @@ class Product:
     shared_stock: int | None = None
     status: str = "publish"
     has_password: bool = False
+    year: int = 2019
+    draft_name: str = ""  # such as “AUTO-DRAFT”
 
     @property
     def name(self) -> str:
-        return f"Domaine Essai Cuvée {self.cuvee} 2019"
+        return self.draft_name or f"Domaine Essai Cuvée {self.cuvee} {self.year}"
 
     @property
     def handle(self) -> str:
@@ -47,6 +56,9 @@ class Product:
     @property
     def is_public(self) -> bool:
         return self.status == "publish" and not self.has_password
+
+    def wine_of(self, variant: Variant) -> ShopWine:
+        return ShopWine(self.cuvee, 1500 if variant.size == MAGNUM else 750, self.year)
 
     def stock_of(self, variant: Variant) -> int:
         return self.shared_stock if variant.stock is None else variant.stock

@@ -3,19 +3,23 @@
 import csv
 import io
 import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
 
 from django.db.models import F
 from django.utils import timezone
 
-from jobs.testing import run_pending
+from alerts.services import AlertRequest, create_alert
+from jobs.testing import run_job, run_pending
 from pricing.catalogues import files
 from pricing.feeds import credentials
 from pricing.following.sources import services
-from pricing.models import AnyOffer, CatalogueFile, FetchHost, Merchant, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, FetchHost, ListWait, Merchant, PriceSource
+from tests.helpers import cast
 from tests.helpers.feeds import shops
-from tests.helpers.model_shops.products import MAGNUM, Product, Variant
+from tests.helpers.model_shops.products import Product, ShopWine, Variant
 
 
 class ModelShop:
@@ -26,6 +30,8 @@ class ModelShop:
 
     def __init__(self, site, products: list[Product]) -> None:
         self.site, self.products = site, products
+        self._is_list_frozen = False
+        self._unsent: list[tuple[str, dict, dict]] | None = None
         self.merchant = Merchant.objects.create(
             pk="mch_shop", name="Harbour Wines", currency="USD", default_size_ml=750, website=site.url("")
         )
@@ -36,19 +42,19 @@ class ModelShop:
     def shown(self, entered: Decimal) -> Decimal:
         return entered
 
-    def prices_on_sale(self) -> list[tuple[tuple[int, int], Decimal]]:
-        """Returns each price that a visitor can pay, with the number of its cuvée and its size in ml."""
+    def prices_on_sale(self) -> list[tuple[ShopWine, Decimal]]:
+        """Returns each price that a visitor can pay, with its wine."""
         return [
-            ((product.cuvee, 1500 if variant.size == MAGNUM else 750), self.shown(variant.entered))
+            (product.wine_of(variant), self.shown(variant.entered))
             for product in self.products
             for variant in product.variants
             if product.is_public and product.stock_of(variant)
         ]
 
-    def best_prices(self) -> dict[tuple[int, int], Decimal]:
+    def best_prices(self) -> dict[ShopWine, Decimal]:
         return dict(sorted(self.prices_on_sale(), key=lambda each: each[1], reverse=True))
 
-    def offers(self) -> dict[tuple[int, int], Decimal]:
+    def offers(self) -> dict[ShopWine, Decimal]:
         """Returns our offers in the form of `best_prices`."""
         current = AnyOffer.objects.filter(merchant=self.merchant, withdrawn_at=None).select_related("wine")
         return {bottle_of(offer.wine): offer.price_usd for offer in current}
@@ -80,17 +86,61 @@ class ModelShop:
         return file
 
     def send(self, topic: str, document: dict, **headers: str) -> dict:
+        if self._unsent is not None:
+            self._unsent.append((topic, document, headers))
+            return {}
         headers |= {self.topic_header: topic, self.delivery_header: uuid.uuid4().hex}
         response = shops.send(self.system, document, headers, merchant=self.merchant.pk)
         assert response.status_code == 202
         assert "unreadable" not in response.json()
         return response.json()
 
-    def settle(self) -> None:
+    def settle(self, *subscriptions: str) -> None:
         """Lets the workers finish, with the shop's list as it is now."""
-        self.publish_list()
+        if not self._is_list_frozen:
+            self.publish_list()
         FetchHost.objects.update(free_at=F("free_at") - timedelta(days=1))
-        run_pending()
+        run_pending(*subscriptions)
+
+    def pass_minutes(self, minutes: int) -> None:
+        """Ages the waits and the next check, and runs the job that looks after both."""
+        ListWait.objects.update(began_at=F("began_at") - timedelta(minutes=minutes))
+        PriceSource.objects.update(due_at=F("due_at") - timedelta(minutes=minutes))
+        run_job("due-sources")
+        self.settle()
+
+    @contextmanager
+    def cached_list(self) -> Iterator[None]:
+        """The list stays as it is at the beginning."""
+        self.publish_list()
+        self._is_list_frozen = True
+        yield
+        self._is_list_frozen = False
+
+    @contextmanager
+    def failing_list(self, status: int = 502) -> Iterator[None]:
+        with self.cached_list():
+            for answer in self.site.answers.values():
+                answer.status = status
+            yield
+
+    @contextmanager
+    def late_webhooks(self) -> Iterator[None]:
+        """They are delivered at the end, with the times of their changes."""
+        self._unsent = unsent = []
+        yield
+        self._unsent = None
+        for topic, document, headers in unsent:
+            self.send(topic, document, **headers)
+
+    @contextmanager
+    def reading(self) -> Iterator[None]:
+        """We have downloaded the list at the beginning, and import it at the end, after any further download."""
+        services.check_now(source=self.source)
+        self.settle("source-checking")
+        yield
+        self.settle("source-checking")
+        self.settle()
 
     def publish_list(self) -> None:
         raise NotImplementedError
@@ -108,9 +158,18 @@ class ModelShop:
     def report_deletion(self, product: Product) -> None:
         raise NotImplementedError
 
+    def report_restoring(self, product: Product) -> None:
+        self.report_product(product)
+
     def report_creation(self, product: Product) -> None:
         self.report_product(product)
 
 
-def bottle_of(wine) -> tuple[int, int]:
-    return int(wine.name.rpartition(" ")[2]), wine.size_ml
+def bottle_of(wine) -> ShopWine:
+    return ShopWine(int(wine.name.rpartition(" ")[2]), wine.size_ml, wine.vintage)
+
+
+def watch_vintages(wine) -> None:
+    """Gives Bob an alert that each vintage of the wine meets."""
+    wanted = AlertRequest(target=Decimal(200), currency="USD", any_vintage=True)
+    create_alert(user=cast.person("bob"), wine=wine, alert_request=wanted, now=timezone.now())

@@ -49,6 +49,11 @@ class WooCommerceShop(ModelShop):
             f"</span>{suffix}"
         )
 
+    def _price_range(self, product: Product) -> str:
+        prices = sorted(variant.entered for variant in product.variants)
+        ends = [Variant(0, price) for price in sorted({prices[0], prices[-1]})]
+        return " &ndash; ".join(self.price_html(end, has_location=self.has_location) for end in ends)
+
     def permalink(self, product: Product, variant: Variant | None = None) -> str:
         query = f"post_type=product&p={product.id}" if product.status == "draft" else f"product={product.handle}"
         choice = f"&attribute_pa_size={variant.size}" if variant and variant.size else ""
@@ -101,7 +106,7 @@ class WooCommerceShop(ModelShop):
                     rows.append([variant.id, "simple", f"sku-{variant.id}", product.name, *state, *cells, "", "", ""])
         return rows
 
-    def report_product(self, product: Product) -> dict:
+    def report_product(self, product: Product, topic: str = "product.updated") -> dict:
         document = self.document(product, product.variants[0])
         document |= {"status": product.status, "post_password": "secret" if product.has_password else ""}
         if product.has_sizes:
@@ -111,15 +116,16 @@ class WooCommerceShop(ModelShop):
             document |= {
                 "id": product.id,
                 "type": "variable",
+                "price_html": self._price_range(product),
                 "variations": [variant.id for variant in product.variants],
                 "attributes": [{"name": "Size", "options": [variant.size for variant in product.variants]}],
                 "manage_stock": stock is not None,
                 "stock_quantity": stock,
                 "stock_status": "instock" if in_stock else "outofstock",
             }
-        return self.send("product.updated", document)
+        return self.send(topic, document)
 
-    def report_variant(self, product: Product, variant: Variant) -> dict:
+    def report_variant(self, product: Product, variant: Variant, topic: str = "product.updated") -> dict:
         """A variation is published whatever its product is."""
         if not product.has_sizes:
             return self.report_product(product)
@@ -129,12 +135,18 @@ class WooCommerceShop(ModelShop):
             "name": f"{product.name} - {variant.size}",
             "attributes": [{"name": "Size", "option": variant.size}],
         }
-        return self.send("product.updated", self.document(product, variant) | own)
+        return self.send(topic, self.document(product, variant) | own)
 
     def report_creation(self, product: Product) -> None:
         for variant in product.variants if product.has_sizes else ():
             self.report_variant(product, variant)
         self.report_product(product)
+
+    def report_restoring(self, product: Product) -> None:
+        self.report_product(product)
+        for variant in product.variants if product.has_sizes else ():
+            self.report_variant(product, variant, "product.restored")
+        self.report_product(product, "product.restored")
 
     def report_deletion(self, product: Product) -> None:
         for id_ in dict.fromkeys([*(variant.id for variant in product.variants), product.id]):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from datetime import datetime
 
 from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_hidden, read_quantity
@@ -10,7 +11,9 @@ from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.shops.product_lines import IN_STOCK
 from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
+from pricing.names.codes import InvalidCodeError, read_gtin
 from pricing.tables.columns import Kind
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
@@ -24,7 +27,7 @@ _KINDS = (
     Kind(ColumnKind.PUBLISHED, "Published", ("published", "published on online store")),
     Kind("status", "Status", ("status",)),
     Kind("sku", "Product ID", ("variant sku", "sku")),
-    Kind(ColumnKind.GTIN, "Bar code", ("variant barcode", "barcode")),
+    Kind(ColumnKind.GTIN, "Bar code", ("variant barcode", "barcode", "variant barcodes", "barcodes")),
     Kind("tracker", "Stock is tracked", ("variant inventory tracker", "inventory tracker")),
     Kind(ColumnKind.QUANTITY, "Bottles in stock", ("variant inventory qty", "inventory quantity")),
     Kind("policy", "Sold when out of stock", ("variant inventory policy", "continue selling when out of stock")),
@@ -66,7 +69,7 @@ class _VariantBuilder(RowBuilder):
             source_id=row.get("sku") or handle,
             handle=handle,
             title=row["title"],
-            gtin=row.get("gtin", "").lstrip("'"),
+            gtin=_choose_barcode(row.get("gtin", "")),
             price=row["price"],
             currency=self.context.currency,
             availability=_availability(row),
@@ -79,12 +82,24 @@ class _VariantBuilder(RowBuilder):
         return validate(read_attributes(raw.title, options=options).fill(raw))
 
 
+def _choose_barcode(cell: str) -> str:
+    """Returns the first valid GTIN of a cell such as “asin:B00X; ean:4006381333931”, or else its first code."""
+    codes = [each.rpartition(":")[2].strip("' ") for each in cell.split(";")]
+    for code in codes:
+        with suppress(InvalidCodeError):
+            read_gtin(code)
+            return code
+    return codes[0]
+
+
 def _availability(row: dict[str, str]) -> str:
+    """Returns "" if the stock is unknown: the export of a shop with several locations has no quantities."""
     if is_hidden(row["published"]) or is_hidden(row["status"]):
         return NOT_PUBLISHED
     quantity = row.get("quantity", "")
     is_oversold = fold(row.get("policy", "")) in _OVERSELLING_POLICIES and not read_quantity(quantity)
-    return "" if is_oversold or ("tracker" in row and not row["tracker"]) else quantity  # "": sold without any in stock
+    is_untracked = "tracker" in row and not row["tracker"]
+    return IN_STOCK if is_oversold or is_untracked else quantity
 
 
 TABLE = TableFormat(_KINDS, _VariantBuilder)

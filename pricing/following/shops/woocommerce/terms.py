@@ -58,6 +58,13 @@ def read_displayed_price(entered: Decimal, currency: str, price_html: str) -> tu
     return entered, NO_TERMS
 
 
+def read_price_range(price_html: str) -> tuple[Decimal, ...]:
+    """Returns the amounts that a variable product's `price_html` displays, without one that is struck out."""
+    area = area_of(_LONG_FRACTION.sub(_round_fraction, price_html[:MAX_HTML_LENGTH]))
+    current = [shown.amount for shown in area.amounts if shown.kind is not AmountKind.FORMER]
+    return tuple(current[:2])
+
+
 def _round_fraction(number: re.Match[str]) -> str:
     whole, point, fraction = number.groups()
     return str(round_to_cent(Decimal(f"{whole}.{fraction}"))).replace(".", point)

@@ -5,11 +5,13 @@ shares with the product runs out or returns. So it is an offer only while its pr
 that stock. Until then its price is stored with the product, since WooCommerce does not send it again.
 
 A variation's webhook also lacks the attributes, brand and categories of its product. So the texts of both are stored,
-and whichever comes later completes the listing.
+and whichever comes later completes the listing. If that makes it another wine, it keeps its price only if the product's
+webhook confirms it: see renaming.py.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
 from decimal import Decimal
@@ -17,9 +19,11 @@ from typing import Any
 
 from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate, describe
-from pricing.listings import list_checks, shop_products, state
+from pricing.following.shops.woocommerce import renaming
+from pricing.listings import list_waits, shop_products, state
 from pricing.models import Listing, Merchant, VariableProduct
 from pricing.names.listed import ListedPrice, PricePair
+from pricing.offers.services import INSTANT
 
 TEXTS = "texts"  # in `VariableProduct.variations`, beside the IDs: ProductTexts by the ID of the product or variation
 Texts = dict[str, ProductTexts]
@@ -60,14 +64,18 @@ def _apply_variation(
 ) -> ShopUpdate:
     """Removes the price of a variation while its product is not sold or does not list it."""
     [variation] = update.prices
-    listing = shop_products.by_system_id(merchant.pk, [variation.system_id]).first()
-    is_outdated = listing is not None and state.is_older(variation, listing)
-    if family.texts and not is_outdated:
-        texts[variation.system_id] = family.texts
+    listing = shop_products.load_by_system_id(merchant.pk, [variation.system_id]).get(variation.system_id)
+    is_newer = not product.changed_at or variation.occurred_at > product.changed_at
     variation = _complete(variation, family.texts, texts.get(product.source_id))
+    variation = _date_after_product(variation, listing, product)
     unpriced = replace(update, prices=[replace(variation, price=None)])
 
-    is_newer = not product.changed_at or variation.occurred_at > product.changed_at
+    if listing and state.is_older(variation, listing):
+        if state.is_other_wine(variation.listed, listing):
+            return replace(unpriced, awaited=frozenset([variation.system_id]))
+    elif family.texts:
+        texts[variation.system_id] = family.texts
+
     if not is_newer and variation.system_id not in product.variations:
         return unpriced  # the product has removed it since
     if is_newer and not family.is_sold:  # a variation repeats that its product is hidden or a draft
@@ -83,7 +91,20 @@ def _apply_variation(
         product.variations[variation.system_id] = str(variation.price)
     if is_public:
         return replace(update, prices=[variation])
-    return replace(unpriced, needs_list=variation.in_stock and family.is_sold)
+    if variation.in_stock and family.is_sold:
+        return replace(unpriced, awaited=frozenset([variation.system_id]))
+    return unpriced
+
+
+def _date_after_product(variation: ListedPrice, listing: Listing | None, product: VariableProduct) -> ListedPrice:
+    """Lets a variation's webhook replace what we have only inferred from its product's, which may have overtaken it."""
+    if listing is None or product.changed_at is None:
+        return variation
+    after_product = product.changed_at + INSTANT
+    is_inferred = listing.occurred_at in (product.changed_at, after_product)
+    if not is_inferred or state.is_other_wine(variation.listed, listing):
+        return variation
+    return replace(variation, occurred_at=max(variation.occurred_at, after_product))
 
 
 def _is_on_sale_since(listing: Listing | None, product: VariableProduct) -> bool:
@@ -96,59 +117,102 @@ def _is_on_sale_since(listing: Listing | None, product: VariableProduct) -> bool
 def _is_unknown_to_list(merchant: Merchant, product: VariableProduct, listing: Listing | None) -> bool:
     """Returns whether neither a webhook of the product nor the shop's list says that the variation is public."""
     is_listed = listing is not None and listing.in_file and listing.missing_since is None
-    return product.changed_at is None and not is_listed and list_checks.has_list(merchant)
+    return product.changed_at is None and not is_listed and list_waits.has_list(merchant)
 
 
 def _apply_product(product: VariableProduct, family: ProductFamily, update: ShopUpdate, texts: Texts) -> ShopUpdate:
     """Adds the prices of the variations that are affected by a change of their product."""
     if family.texts:
-        texts[product.source_id] = family.texts
+        _rename(texts, product, family.texts)
     held_prices = product.variations
     listed = set(held_prices) if family.variations is None else family.variations
     product.variations = {system_id: held_prices.get(system_id) for system_id in sorted(listed)}
     product.is_sold, product.changed_at = family.is_sold, update.occurred_at
 
-    rows = shop_products.by_system_id(product.merchant_id, listed | set(held_prices))
-    listings = {listing.system_id or listing.source_id: listing for listing in rows.order_by("occurred_at")}
+    listings = shop_products.load_by_system_id(product.merchant_id, listed | set(held_prices))
+    waiting = list_waits.waiting_prices(product.merchant, listings.keys())
+    confirmed = _find_confirmed(product, family, listings, waiting)
     prices = list(update.prices)
-    has_offer = False
+    on_sale, unclear = set(), set()
     for system_id, listing in sorted(listings.items()):
-        price = _hold_or_release(product, family, system_id, listing)
-        has_offer = has_offer or price is not None
-        stored = _stored_variation(system_id, listing, price, update.occurred_at)
-        completed = _complete(stored, texts.get(system_id), texts.get(product.source_id))
-        if _has_changed(completed, listing):
-            prices.append(completed)
+        last_price = waiting.get(system_id) or listing.price
+        price = _hold_or_release(product, family, system_id, last_price, has_own_stock=listing.quantity is not None)
+        variation = _stored_variation(system_id, listing, price, update.occurred_at, is_waiting=system_id in waiting)
+        variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
+        if price and _is_other_wine(variation, listing, family, texts):
+            variation = replace(variation, occurred_at=update.occurred_at)  # a newer name stays
+            if system_id not in confirmed or system_id not in texts or state.is_older(variation, listing):
+                variation = replace(variation, price=None)
+
+        if variation.price:
+            on_sale.add(system_id)
+        elif (price or last_price) and system_id in listed:
+            unclear.add(system_id)
+        if system_id in waiting or variation.price != price or _has_changed(variation, listing):
+            prices.append(variation)
 
     # The list knows the prices that we lack, and which variations have a stock of their own.
-    lacks_prices = family.in_stock and not has_offer
-    has_run_out = family.shares_stock and not family.in_stock
-    return replace(update, prices=prices, needs_list=family.is_sold and (lacks_prices or has_run_out))
+    if family.in_stock and not on_sale:
+        unclear.update(listed)
+    return replace(update, prices=prices, awaited=frozenset(unclear if family.is_sold else ()))
+
+
+def _rename(texts: Texts, product: VariableProduct, new: ProductTexts) -> None:
+    """Replaces the product's texts, and gives its name to those of its variations."""
+    old = texts.pop(product.source_id, ProductTexts(title=""))
+    for system_id, own in texts.items():
+        texts[system_id] = renaming.rename(own, new.title, old_name=old.title)
+    texts[product.source_id] = new
+
+
+def _find_confirmed(
+    product: VariableProduct, family: ProductFamily, listings: Mapping[str, Listing], waiting: Mapping[str, Decimal]
+) -> set[str]:
+    """Returns the variations whose last prices the product's webhook confirms. Its range includes sold-out ones."""
+    prices = {}
+    for system_id in sorted(listings.keys() & product.variations.keys()):
+        listing = listings[system_id]
+        known = state.price_pair(listing)
+        last_price = waiting.get(system_id) or listing.price or product.variations[system_id]
+        if last_price and Decimal(last_price) != known.shown:
+            prices[system_id] = PricePair(entered=Decimal(last_price))
+        elif known.entered or known.shown:
+            prices[system_id] = known
+    return renaming.find_confirmed(prices, family.price_range, has_list=list_waits.has_list(product.merchant))
+
+
+def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFamily, texts: Texts) -> bool:
+    listed = variation.listed
+    if family.texts and variation.system_id not in texts:
+        listed = renaming.guess_details(listed, family.texts.title)
+    return state.is_other_wine(listed, listing)
 
 
 def _hold_or_release(
-    product: VariableProduct, family: ProductFamily, system_id: str, listing: Listing
+    product: VariableProduct, family: ProductFamily, system_id: str, last_price: Decimal | None, *, has_own_stock: bool
 ) -> Decimal | None:
     """Returns a variation's price if it can be bought. Otherwise stores it with the product."""
     if system_id not in product.variations:
         return None
-    has_run_out = family.shares_stock and not family.in_stock and listing.quantity is None
+    has_run_out = family.shares_stock and not family.in_stock and not has_own_stock
     if has_run_out or not family.is_sold:
-        if listing.price is not None:
-            product.variations[system_id] = str(listing.price)
+        if last_price is not None:
+            product.variations[system_id] = str(last_price)
         return None
     held_price = product.variations[system_id]
     product.variations[system_id] = None
-    if listing.price is None and held_price:
+    if last_price is None and held_price:
         return Decimal(held_price)
-    return listing.price
+    return last_price
 
 
-def _stored_variation(system_id: str, listing: Listing, price: Decimal | None, at: datetime) -> ListedPrice:
+def _stored_variation(
+    system_id: str, listing: Listing, price: Decimal | None, at: datetime, *, is_waiting: bool
+) -> ListedPrice:
     pair = None
-    is_released = price is not None and listing.price is None
-    if is_released and price != listing.shown_price:
-        pair = PricePair(entered=price)  # it was held as it came, perhaps without VAT
+    was_held_as_sent = listing.price is None and price != listing.shown_price
+    if price and (is_waiting or was_held_as_sent):
+        pair = PricePair(entered=price)  # it may lack the VAT
     return ListedPrice(
         system_id,
         state.listing_details(listing),

@@ -11,6 +11,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
+from decimal import Decimal
 from typing import Any
 
 from pricing.feeds import fields
@@ -18,15 +19,17 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops import webhook_fields
+from pricing.following.shops.product_lines import get_text
 from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate
 from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE, system_id
-from pricing.following.shops.woocommerce.terms import read_displayed_price
+from pricing.following.shops.woocommerce.terms import read_displayed_price, read_price_range
 from pricing.names.listed import ListedPrice, PricePair
 
 SIGNATURE = "x-wc-webhook-signature"
 TOPIC = "x-wc-webhook-topic"
 DELIVERY = "x-wc-webhook-delivery-id"
-CHANGED, DELETED = frozenset({"product.created", "product.updated", "product.restored"}), "product.deleted"
+DELETED, RESTORED = "product.deleted", "product.restored"
+CHANGED = frozenset({"product.created", "product.updated", RESTORED})
 WITH_A_PRICE = frozenset({"simple", "variation"})
 UNTAXED = ("none", "shipping")  # values of `tax_status`
 # WordPress links to a draft or a scheduled product by its ID. Only this tells a variation of one from any other.
@@ -51,6 +54,8 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
         # The document is only {"id": …}.
         return ShopUpdate([], removed=source_id, occurred_at=now, family=ProductFamily(source_id, is_sold=False))
     occurred_at = _read_time(product.get("date_modified_gmt"), now)
+    if topic == RESTORED:
+        occurred_at = max(occurred_at, now)  # like the deletion before it, which has no time of its own
     kind = webhook_fields.text(product.get("type", "simple"), "type", longest=webhook_fields.LONGEST_OPTION)
     is_sold = _is_sold(product)
     texts = _read_texts(product) if kind in (*WITH_A_PRICE, "variable") else None
@@ -90,7 +95,17 @@ def _with_displayed_price(sent: ListedPrice, product: dict[str, Any]) -> ListedP
     if displayed == entered and not is_untaxed:
         pair = PricePair(entered)  # the shop may have left out the VAT, for lack of a visitor's location
     listed = replace(sent.listed, tax=stated.tax or sent.listed.tax, basis=sent.listed.basis or stated.basis)
-    return replace(sent, listed=listed, price=displayed, pair=pair)
+    return replace(
+        sent, listed=listed, price=displayed, pair=pair, regular_price=_read_regular_price(product, sent.currency)
+    )
+
+
+def _read_regular_price(product: dict[str, Any], currency: str) -> Decimal | None:
+    """Returns None for an invalid one, which is no reason to refuse the current price."""
+    try:
+        return webhook_fields.price(product.get("regular_price"), "regular_price", currency)
+    except FeedError:
+        return None
 
 
 def _is_sold(product: dict[str, Any]) -> bool:
@@ -124,6 +139,7 @@ def _family(
         in_stock=product.get("stock_status") != "outofstock",
         shares_stock=product.get("manage_stock") is True,
         variations=ids,
+        price_range=read_price_range(get_text(product, "price_html")) if ids else (),
         texts=texts,
     )
 

@@ -3,16 +3,17 @@
 import random
 import re
 from decimal import Decimal
+from functools import partial
 
 import pytest
 from django.core import mail
 
 from jobs.testing import published
 from pricing.events import PRICE_CHANGED
-from pricing.models import CatalogueSettings, Listing, Wine
+from pricing.models import Arrival, CatalogueSettings, Listing, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import simple, with_sizes
-from tests.helpers.model_shops.shop import bottle_of
+from tests.helpers.model_shops.shop import bottle_of, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
@@ -37,6 +38,7 @@ class RandomMerchant:
         self.geolocates, self.is_followed = geolocates, is_followed
         self.is_unreported = False
         self.next_id = 100
+        self.last_year = 2000
 
     def act(self):
         if self.geolocates:
@@ -45,14 +47,55 @@ class RandomMerchant:
         variant = self.random.choice(product.variants)
         actions = [self.buy, self.buy, self.toggle_sale, self.toggle_sale, self.reprice, self.toggle_stock]
         actions += [self.toggle_stock, self.toggle_draft, self.replace, self.export, self.export]
+        actions += [self.rename, self.rename_and_reprice, self.duplicate, self.bin_and_restore]
         if self.is_followed:
             actions += [self.check]
         if self.is_followed and self.shop.system == "woocommerce":
             actions += [self.toggle_password, self.change_unreported]
         action = self.random.choice(actions)
-        action(product, variant)
+
+        ways = [self.promptly]
+        has_webhooks = action not in (self.export, self.check, self.change_unreported)
+        if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
+            ways += [
+                self.promptly,
+                self.late,
+                self.during_reading,
+                self.with_failure,
+                self.cached,
+                self.late_and_cached,
+            ]
+        way = self.random.choice(ways)
+        way(partial(action, product, variant))
         self.shop.settle()
-        return f"{action.__name__} {variant.id}"
+        return f"{action.__name__} {variant.id} {way.__name__}"
+
+    def promptly(self, change):
+        change()
+
+    def late(self, change):
+        with self.shop.late_webhooks():
+            change()
+            self.shop.check()
+
+    def during_reading(self, change):
+        with self.shop.reading():
+            change()
+
+    def with_failure(self, change):
+        with self.shop.failing_list():
+            change()
+            self.shop.settle()
+        self.shop.pass_minutes(5)
+
+    def cached(self, change):
+        with self.shop.cached_list():
+            change()
+            self.shop.check()
+        self.shop.pass_minutes(5)
+
+    def late_and_cached(self, change):
+        self.cached(partial(self.late, change))
 
     def buy(self, product, variant):
         self._set_stock(product, variant, max(product.stock_of(variant) - 1, 0))
@@ -90,6 +133,35 @@ class RandomMerchant:
         self.shop.settle()
         self.shop.report_creation(self._add_like(product))
 
+    def rename(self, product, _):
+        """Gives it a vintage that the shop has never had."""
+        self.last_year += 1
+        product.year = self.last_year
+        self.shop.report_product(product)
+
+    def rename_and_reprice(self, product, _):
+        """The product's webhook may come before those of its variations, or after them."""
+        self.last_year += 1
+        product.year = self.last_year
+        reports = [partial(self.shop.report_product, product)]
+        for variant in product.variants:
+            variant.regular, variant.sale = variant.regular + self.random.randint(1, 6), None
+            reports.append(partial(self.shop.report_variant, product, variant))
+        self.random.shuffle(reports)
+        for report in reports:
+            report()
+
+    def duplicate(self, product, variant):
+        copy = self._add_like(product)
+        copy.status, copy.draft_name = "draft", f"{product.name} (Copy)"
+        self.shop.report_creation(copy)
+        copy.status, copy.draft_name = "publish", ""
+        self.rename(copy, variant)
+
+    def bin_and_restore(self, product, _):
+        self.shop.report_deletion(product)
+        self.shop.report_restoring(product)
+
     def change_unreported(self, product, _):
         """Deletes a product without the bin, while a scheduled one appears."""
         self.shop.products.remove(product)
@@ -103,6 +175,7 @@ class RandomMerchant:
             new = with_sizes(self.next_id, product.cuvee, price, 2 * price, shared_stock=product.shared_stock)
         else:
             new = simple(self.next_id, product.cuvee, price)
+        new.year = product.year
         self.shop.products.append(new)
         return new
 
@@ -133,18 +206,29 @@ def open_shop(site, set_up, seed):
     CatalogueSettings.objects.update_or_create(merchant=shop.merchant, defaults={"smallest_share": 1})
     for wine in Wine.objects.all():
         cast.alert(shop.offers()[bottle_of(wine)] - 1, wine=wine)
+        if wine.size_ml == 750:
+            watch_vintages(wine)
+    shop.settle()
     return RandomMerchant(shop, seed, geolocates=geolocates, is_followed=is_followed)
 
 
 def announced_prices():
-    wines = {wine.pk: bottle_of(wine) for wine in Wine.objects.all()}
-    return [(wines[each.key], Decimal(str(each.body["new_price_usd"]))) for each in published(PRICE_CHANGED)]
+    wines = Wine.objects.in_bulk()
+    return [(bottle_of(wines[each.key]), Decimal(str(each.body["new_price_usd"]))) for each in published(PRICE_CHANGED)]
 
 
 def emailed_prices():
-    """Returns the cuvée and the price in the subject of each email about one wine."""
-    found = (re.search(r"Cuvée (\d).*?\$([0-9.]+\d)", email.subject) for email in mail.outbox)
-    return [(int(match[1]), Decimal(match[2])) for match in found if match]
+    """Returns the cuvée, the year and the price in the subject of each email about one wine."""
+    found = (re.search(r"Cuvée (\d) (\d{4}).*?\$([0-9.]+\d)", email.subject) for email in mail.outbox)
+    return [(int(match[1]), int(match[2]), Decimal(match[3])) for match in found if match]
+
+
+def find_missed(arrivals):
+    """Returns the wines that we have not recorded as arrivals, and the bottles that no email names."""
+    recorded = {bottle_of(wine) for wine in Wine.objects.filter(pk__in=Arrival.objects.values("wine_id"))}
+    texts = " ".join(email.body for email in mail.outbox)
+    unnamed = {wine for wine in arrivals if wine.size_ml == 750 and f"Cuvée {wine.cuvee} {wine.year}" not in texts}
+    return (arrivals - recorded) | unnamed
 
 
 def run_shop(site, set_up, seed):
@@ -152,8 +236,10 @@ def run_shop(site, set_up, seed):
     merchant = open_shop(site, set_up, seed)
     shop, steps, emails = merchant.shop, [], 0
     possible = set(shop.prices_on_sale())
+    seen = set(shop.offers())
     for _ in range(STEPS):
         announced_before, mail.outbox = len(announced_prices()), []
+        shop.pass_minutes(15)
         steps.append(merchant.act())
         possible |= set(shop.prices_on_sale())
         assert set(announced_prices()[announced_before:]) <= possible, steps
@@ -161,9 +247,12 @@ def run_shop(site, set_up, seed):
         if not merchant.is_unreported:
             assert shop.offers() == shop.best_prices(), steps
             true_prices = possible = set(shop.prices_on_sale())
-        assert set(emailed_prices()) <= {(cuvee, price) for (cuvee, _), price in true_prices}, steps
+        assert set(emailed_prices()) <= {(wine.cuvee, wine.year, price) for wine, price in true_prices}, steps
+        assert not find_missed(shop.offers().keys() - seen), steps
+        seen.update(shop.offers())
         emails += len(emailed_prices())
     if merchant.is_followed:
+        shop.pass_minutes(15)
         merchant.check()
     assert shop.offers() == shop.best_prices(), steps
     system_ids = list(Listing.objects.exclude(price=None).values_list("system_id", flat=True))

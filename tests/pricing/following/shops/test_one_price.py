@@ -14,12 +14,12 @@ from pricing.events import CHECK_SOURCE, PRICE_CHANGED
 from pricing.models import AnyOffer, CatalogueSettings, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv, taken
-from tests.helpers.model_shops.products import simple, with_sizes
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
-BOTTLE, MAGNUM = (1, 750), (1, 1500)
+BOTTLE, MAGNUM = ShopWine(1, 750), ShopWine(1, 1500)
 both_systems = pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
 
 
@@ -116,7 +116,7 @@ def test_shopify_variants_that_swap_their_skus_keep_their_listings(site):
     shop.export_rows = lambda: [header, *rows]
     shop.send_export()
     shop.report_deletion(first)
-    assert (shop.offers(), Listing.objects.count()) == ({(second.cuvee, 750): 20}, 2)
+    assert (shop.offers(), Listing.objects.count()) == ({ShopWine(second.cuvee, 750): 20}, 2)
 
 
 def test_an_exported_shopify_variant_follows_a_new_handle_and_ends_when_it_is_removed(site):
@@ -126,7 +126,7 @@ def test_an_exported_shopify_variant_follows_a_new_handle_and_ends_when_it_is_re
     shop.send_now("products/update", shop.document(wine) | {"handle": "renamed"})
     sized.variants.pop()
     shop.report_product(sized)
-    assert (shop.offers(), Listing.objects.count()) == ({BOTTLE: 45, (2, 750): 30}, 3)
+    assert (shop.offers(), Listing.objects.count()) == ({BOTTLE: 45, ShopWine(2, 750): 30}, 3)
 
 
 def test_a_shopify_product_with_the_handle_and_sku_of_a_deleted_one_is_one_listing(site):
@@ -164,6 +164,7 @@ def test_a_webhook_without_vat_makes_us_read_the_list_once_and_a_real_drop_arriv
     answers = [shop.report_product(product)["results"][0]["reason"] for product in (wine, other, wine)]
     assert answers == ["tax unclear"] * 3
     assert (subjects(shop), len(published(CHECK_SOURCE))) == ([], checks + 1)
+    shop.pass_minutes(15)  # until then, the list’s $30 may be from before a cut to $25
     assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
 
     put_on_sale(shop, wine, 20)
@@ -313,5 +314,33 @@ def test_the_list_ends_a_product_that_only_a_webhook_has_brought(site):
     shop.follow()
     shop.report_product(simple(12, 1, 10))
     assert BOTTLE in shop.offers()
+    shop.pass_minutes(15)
     shop.check()
     assert BOTTLE not in shop.offers()
+
+
+@pytest.mark.parametrize(("link", "merchants"), [("http://{}/wine", 1), ("http://shop.example/{}/wine", 2)])
+def test_following_finds_a_merchant_without_a_website_by_the_links_of_its_webhooks(site, link, merchants):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 25)])
+    Merchant.objects.update(website="")
+    shop.send("product.updated", shop.document(wine, wine.variants[0]) | {"permalink": link.format(site.host)})
+    shop.follow()
+    assert (Merchant.objects.count(), Merchant.objects.filter(website=site.url("")).count()) == (merchants, 1)
+
+
+def test_a_shopify_export_without_quantities_leaves_a_wine_sold_out_and_has_barcodes(site):
+    shop = ShopifyShop(site, [simple(11, 1, 30), simple(12, 2, 20), simple(13, 3, 25), simple(14, 4, 40)])
+    for product in shop.products[:3]:
+        shop.report_product(product)
+    for product in shop.products[:2]:
+        sell_out(shop, product)
+    shop.products[2].variants[0].sale = Decimal(21)
+    rows = shop.export_rows()
+    quantity, policy = rows[0].index("Variant Inventory Qty"), rows[0].index("Variant Inventory Policy")
+    for row, cell in zip(rows, ["Variant Barcodes", "", "", "", "asin:B00X4WHP5E; ean:4006381333931"], strict=True):
+        row[quantity] = cell
+    rows[2][policy] = "continue"
+    shop.export_rows = lambda: rows
+    shop.send_export()
+    assert shop.offers() == {ShopWine(2): 20, ShopWine(3): 21, ShopWine(4): 40}
+    assert Listing.objects.exclude(gtin="").get().gtin == "04006381333931"

@@ -12,12 +12,12 @@ from jobs.testing import run_job
 from pricing.corrections import services as corrections
 from pricing.models import Listing, PriceHistory, Wine
 from tests.helpers import cast
-from tests.helpers.model_shops.products import simple
+from tests.helpers.model_shops.products import ShopWine, simple
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
-BOTTLE = (1, 750)
+BOTTLE = ShopWine(1, 750)
 
 
 def forget_products():
@@ -59,7 +59,7 @@ def test_the_copies_become_one_listing_that_both_ways_find(shop):
     shop.report_product(shop.products[1])
     shop.report_deletion(shop.products[0])
     shop.settle()
-    assert (Listing.objects.count(), shop.offers(), mail.outbox) == (2, {(2, 750): 20}, [])
+    assert (Listing.objects.count(), shop.offers(), mail.outbox) == (2, {ShopWine(2, 750): 20}, [])
 
 
 def test_an_offer_that_a_copy_has_taken_over_ends(shop):
@@ -77,6 +77,6 @@ def test_the_wine_that_an_operator_has_chosen_stays(shop):
     chosen = cast.wine("9", name="Réserve 9", producer="Domaine Essai", vintage=2019)
     corrections.move_listings(listing_ids=[exported.pk], wine_id=exported.wine_id, to_id=chosen.pk, now=timezone.now())
     convert(shop)
-    assert shop.offers() == {(9, 750): 45, (2, 750): 20}
+    assert shop.offers() == {ShopWine(9, 750): 45, ShopWine(2, 750): 20}
     shop.report_product(shop.products[0])
     assert Listing.objects.values_list("pk", "wine", "matched_by").get(price=45) == (exported.pk, chosen.pk, "person")

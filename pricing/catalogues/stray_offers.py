@@ -1,0 +1,50 @@
+"""Ends the offers that have outlived their listings' prices, after a shop's complete list.
+
+A late webhook can leave such an offer: it is new enough for the listing, but not for the offer, which a list or another
+product has confirmed since.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from datetime import datetime
+
+from django.db import transaction
+
+from jobs.lib.database import fetch_tuples
+from pricing.catalogues import leases
+from pricing.listings.services import MISSING_REASON
+from pricing.models import CatalogueFile
+from pricing.offers.services import lapse_offers
+
+# Only wines that a product of the shop is or has been: its merchant may send other prices to the API.
+STRAY_OFFERS = """
+SELECT o.wine_id, o.terms FROM pricing_anyoffer o
+WHERE o.merchant_id = %(merchant)s AND o.withdrawn_at IS NULL AND o.seen_at < %(as_of)s
+  AND NOT EXISTS (
+      SELECT FROM pricing_listing l
+      WHERE l.merchant_id = o.merchant_id AND l.wine_id = o.wine_id AND l.terms = o.terms AND l.price IS NOT NULL)
+  AND o.wine_id IN (
+      SELECT wine_id FROM pricing_listing WHERE merchant_id = %(merchant)s AND system_id <> ''
+      UNION ALL
+      SELECT alias.wine_id FROM pricing_winealias alias JOIN pricing_listing l USING (merchant_id, source_id)
+      WHERE alias.wine_id = o.wine_id AND merchant_id = %(merchant)s AND l.system_id <> '')
+"""
+
+
+def lapse(file: CatalogueFile, *, now: datetime) -> None:
+    by_terms = defaultdict(list)
+    for wine_id, terms in fetch_tuples(STRAY_OFFERS, {"merchant": file.merchant_id, "as_of": file.as_of}):
+        by_terms[terms].append(wine_id)
+
+    for terms, wine_ids in by_terms.items():
+        with transaction.atomic():
+            leases.renew(file)
+            lapse_offers(
+                merchant=file.merchant,
+                wine_ids=wine_ids,
+                terms=terms,
+                seen_before=file.as_of,
+                why=MISSING_REASON,
+                now=now,
+            )

@@ -1,0 +1,52 @@
+"""Gives variations their product's new name, and tells which of their prices are still true. Pure.
+
+WooCommerce renames variations with their product, and sends only the product's webhook. Those of variations that have
+got a new price as well may come later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from decimal import Decimal
+
+from pricing.following.shops.webhook_fields import ProductTexts
+from pricing.names.listed import ListingDetails, PricePair, read_listing
+
+
+def rename(own: ProductTexts, name: str, *, old_name: str) -> ProductTexts:
+    """Returns a variation's texts under its product's name. Without options, only its title may have its size."""
+    if own.options:
+        ending = " - " + ", ".join(option.values[0] for option in own.options)
+        return own._replace(title=name + ending if own.title.endswith(ending) else name)
+    has_old_name = bool(old_name) and own.title.startswith(old_name)
+    has_new_name = own.title.startswith(name) and len(name) > len(old_name)
+    if has_old_name and not has_new_name:
+        return own._replace(title=name + own.title.removeprefix(old_name))
+    return own
+
+
+def guess_details(stored: ListingDetails, name: str) -> ListingDetails:
+    """Returns roughly what a variation is under its product's name, if no webhook has told us its options."""
+    old, new = read_listing(stored.title), read_listing(name)
+    has_new_vintage = None not in (old.vintage, new.vintage) and old.vintage != new.vintage
+    if has_new_vintage:
+        return replace(stored, vintage=new.vintage)
+    if old.name.startswith(new.name):  # the rest may be its options
+        return stored
+    return replace(stored, title=new.title, name=new.name)
+
+
+def find_confirmed(prices: Mapping[str, PricePair], price_range: Sequence[Decimal], *, has_list: bool) -> set[str]:
+    """Returns the variations whose prices fit the range that their product displays.
+
+    The range confirms only the cheapest and the dearest. Without a list to ask, we believe all if nothing has moved.
+    """
+    if not (prices and price_range):
+        return set() if has_list else set(prices)
+    by_price = sorted(prices, key=lambda system_id: prices[system_id].shown or prices[system_id].entered or 0)
+    ends = [(by_price[0], price_range[0]), (by_price[-1], price_range[-1])]
+    confirmed = [each for each, amount in ends if amount in (prices[each].entered, prices[each].shown)]
+    if len(confirmed) == len(ends) and not has_list:
+        return set(prices)
+    return set(confirmed)

@@ -1,0 +1,58 @@
+"""Follows up the list waits that no list has answered, for the job `due-sources`. See listings/list_waits.py."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from jobs.scheduler.job import Run
+from pricing.listings import list_waits, services, shown_prices, state
+from pricing.models import Merchant, PriceSource
+from pricing.names.listed import ListedPrice, PricePair
+from pricing.offers.services import INSTANT
+
+WAITS_AT_ONCE = 500
+
+
+def follow_up(run: Run, now: datetime) -> None:
+    """Gives up the waits whose list we cannot read, and asks again for the lists that were no answer."""
+    for source in PriceSource.shops.exclude(asked_at=None).defer("cached_pages"):
+        with run.fenced():
+            list_waits.adopt_stored_doubts(source)
+
+    hopeless = list_waits.select_hopeless(now)
+    for merchant in Merchant.objects.filter(pk__in=hopeless.values("merchant")):
+        system_ids = sorted(hopeless.filter(merchant=merchant).values_list("system_id", flat=True))
+        for start in range(0, len(system_ids), WAITS_AT_ONCE):
+            with run.fenced():
+                _give_up(merchant, system_ids[start : start + WAITS_AT_ONCE], now)
+
+    for merchant in list_waits.select_shops_to_ask_again():
+        with run.fenced():
+            list_waits.ask_for_list(merchant, now=now)
+
+
+def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> None:
+    """Ends the waits that are still hopeless, and records those of their prices that we can tell without a list."""
+    locked = state.locking_rows().filter(merchant=merchant, system_id__any_of=system_ids)
+    listings = {listing.source_id: listing for listing in locked}
+    waits = list_waits.select_hopeless(now).filter(merchant=merchant, system_id__any_of=system_ids)
+    entered_prices = dict(waits.values_list("system_id", "entered_price"))
+
+    prices = []
+    for listing in listings.values():
+        if entered := entered_prices.get(listing.system_id):
+            price = ListedPrice(
+                listing.source_id,
+                state.listing_details(listing),
+                entered,
+                listing.currency,
+                (listing.occurred_at or now) + INSTANT,
+                system_id=listing.system_id,
+                pair=PricePair(entered),
+            )
+            prices.append(price)
+
+    settled = shown_prices.settle(merchant, prices, listings, has_lost_list=True)
+    services.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
+    list_waits.give_up(merchant, entered_prices.keys())

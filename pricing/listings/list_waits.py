@@ -1,0 +1,288 @@
+"""Decides about list waits: products that a webhook has changed, and that their followed shop's list has yet to show.
+
+A wait begins with the webhook. If that leaves a doubt, the wait is urgent, and we read the list early. All doubts that
+arise before a reading begins share that reading. A wait ends in one of two ways:
+
+1. A list answers it. A list is no answer if it was read before the wait began, or if it still shows what the webhook
+   has replaced within CACHE_TIME. Such a list changes nothing about the product, and we read it again.
+2. We give up, since we cannot read the list. A price that has waited is then judged as in a shop without a list.
+
+Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime, timedelta
+from decimal import Decimal
+
+from django.conf import settings
+from django.db.models import Exists, F, OuterRef, Q, QuerySet
+from django.db.models.functions import Coalesce, Now
+
+from jobs.messages import NewMessage
+from jobs.outbox import publish
+from pricing.listings import shop_products, state
+from pricing.listings.appearances import NOT_ON_SALE, Appearance
+from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
+from pricing.names.listed import ListedPrice
+
+Kind = PriceSource.Kind
+CACHE_TIME = timedelta(minutes=15)  # how far a shop's list may lag behind its webhooks
+GIVE_UP_AFTER = timedelta(minutes=30)  # a list that fails has had its two quick retries by then
+MAX_REPLACED = 10  # appearances that a wait remembers
+# After a reading, the next one waits this long for each page of the list, so that a busy shop is not read all day.
+PAUSE_PER_PAGE = timedelta(seconds=10)
+PRODUCTS_PER_PAGE = 100
+
+
+def has_list(merchant: Merchant) -> bool:
+    """Returns whether we follow the merchant's WooCommerce shop, and can expect its list."""
+    return _shops_with_list().filter(merchant=merchant, kind=Kind.WOOCOMMERCE).exists()
+
+
+def waiting_prices(merchant: Merchant, system_ids: Collection[str]) -> dict[str, Decimal]:
+    """Returns the entered prices that wait for the list, by system ID."""
+    waits = _load(merchant, system_ids).values()
+    return {wait.system_id: wait.entered_price for wait in waits if wait.entered_price}
+
+
+def hold_prices(
+    merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing], *, now: datetime
+) -> list[ListedPrice]:
+    """Returns those of a webhook's doubted products that have to be recorded without a price. `listings` are locked.
+
+    An offer stays while its new price is in doubt, but only if the product is still the same wine.
+    """
+    if not doubted:
+        return []
+    waiting = waiting_prices(merchant, listings.keys())
+    unpriced = []
+    for price in doubted:
+        listing = listings.get(price.system_id)
+        old = Appearance.of_listing(listing, waiting.get(price.system_id))
+        if old == Appearance.of_price(price, is_entered=True) or _is_late(price, listings):
+            continue
+        at = min(price.occurred_at, now)  # the shop's clock must not make the list's answer look old
+        if listing is None or listing.price is None or state.is_other_wine(price.listed, listing):
+            unpriced.append(replace(price, in_stock=False, pair=None, occurred_at=at))
+        else:
+            Listing.objects.filter(pk=listing.pk).update(occurred_at=at, price_digest=None)
+    return unpriced
+
+
+def begin(
+    merchant: Merchant,
+    *,
+    before: Mapping[str, Listing],
+    certain: Sequence[ListedPrice],
+    doubted: Sequence[ListedPrice],
+    awaited: Collection[str],
+    now: datetime,
+) -> None:
+    """Begins or renews the waits of a webhook that has just been recorded.
+
+    `before` has its listings as they were, by system ID. `awaited` are the system IDs of variations of which only the
+    list can tell whether they are on sale.
+    """
+    if not _shops_with_list().filter(merchant=merchant).exists():
+        _select(merchant, before).delete()  # the webhook has replaced a price that may still wait
+        return
+    sent = {price.system_id: Appearance.of_price(price) for price in certain}
+    sent |= {price.system_id: Appearance.of_price(price, is_entered=True) for price in doubted}
+    late = {price.system_id for price in (*certain, *doubted) if _is_late(price, before)}
+    system_ids = {*before, *sent, *awaited}
+    listings = shop_products.load_by_system_id(merchant.pk, {*before, *sent})
+    waits = _load(merchant, system_ids)
+
+    begun = []
+    for system_id in sorted(system_ids):
+        wait = waits.get(system_id) or ListWait(merchant=merchant, system_id=system_id, began_at=now)
+        old = Appearance.of_listing(before.get(system_id), wait.entered_price)
+        new = sent.get(system_id) or Appearance.of_listing(listings.get(system_id))
+        if new == old and system_id not in awaited:
+            continue
+        _renew(wait, old, now)
+        if system_id not in late:
+            wait.entered_price = new.price if new.is_entered else None
+        if system_id in late or system_id in awaited:
+            wait.is_urgent = True  # a list that has overtaken a webhook may have come from a cache
+        else:
+            _expect(wait, new)
+        begun.append(wait)
+
+    _save(begun)
+    state.expect_row([listings[wait.system_id] for wait in begun if wait.system_id in listings])
+    if any(wait.is_urgent for wait in begun):
+        ask_for_list(merchant, now=now)
+
+
+def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
+    listing = listings.get(price.system_id)
+    return listing is not None and state.is_older(price, listing)
+
+
+def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
+    if now - wait.began_at > CACHE_TIME:
+        wait.replaced = []
+    if old not in _list_replaced(wait):
+        wait.replaced = [*wait.replaced, old.as_json()][-MAX_REPLACED:]
+    wait.began_at = now
+
+
+def _expect(wait: ListWait, new: Appearance) -> None:
+    """Notes what the webhook says. If the product is back as it was, that no longer counts as replaced."""
+    wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
+    wait.is_urgent = wait.is_urgent or new.is_entered
+
+
+def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime) -> bool:
+    """Returns whether we believe a list that shows the product like this."""
+    if read_at < wait.began_at:
+        return False
+    if read_at >= wait.began_at + CACHE_TIME:
+        return True
+    return not any(old.may_appear_as(listed) for old in _list_replaced(wait))
+
+
+def drop_outdated(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[ListedPrice]:
+    """Returns a file's rows without those that are no answer to their waits."""
+    if not file.is_shop_list:
+        return list(rows)
+    outdated = _find_outdated(file, {row.system_id: Appearance.of_price(row) for row in rows})
+    return [row for row in rows if row.system_id not in outdated]
+
+
+def drop_awaited(file: CatalogueFile, missing: Sequence[str]) -> list[str]:
+    """Returns the source IDs that a file lacks, without those whose absence is no answer to their waits."""
+    if not file.is_shop_list:
+        return list(missing)
+    listings = state.locking_rows().filter(merchant=file.merchant_id, source_id__any_of=missing)
+    system_ids = {listing.source_id: listing.system_id for listing in listings}
+    outdated = _find_outdated(file, dict.fromkeys(system_ids.values(), NOT_ON_SALE))
+    return [source_id for source_id in missing if system_ids.get(source_id) not in outdated]
+
+
+def _find_outdated(file: CatalogueFile, listed: Mapping[str, Appearance]) -> set[str]:
+    waits = _load(file.merchant, listed).values()
+    return {wait.system_id for wait in waits if not is_answer(wait, listed[wait.system_id], read_at=file.as_of)}
+
+
+def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
+    """Ends the waits of the rows that `drop_outdated` has let through, unless their listings have newer data."""
+    if file.is_shop_list:
+        recorded = [row.system_id for row in rows if not _is_late(row, listings)]
+        _select(file.merchant, recorded).filter(began_at__lte=file.as_of).delete()
+
+
+def finish_list(file: CatalogueFile, find_listed: Callable[[Collection[str]], Collection[str]]) -> None:
+    """Ends the waits that a list has answered without a usable row. The others that it has met become urgent."""
+    met = ListWait.objects.filter(merchant=file.merchant_id, began_at__lte=file.as_of)
+    waits = list(met.select_for_update(skip_locked=True))  # a webhook is renewing the locked ones
+    listed = set(find_listed([wait.system_id for wait in waits]))
+    answered = []
+    for wait in waits:
+        is_gone = wait.system_id not in listed and is_answer(wait, NOT_ON_SALE, read_at=file.as_of)
+        if is_gone or file.as_of >= wait.began_at + CACHE_TIME:
+            answered.append(wait.system_id)
+    _select(file.merchant, answered).delete()
+    _select(file.merchant, [wait.system_id for wait in waits]).update(is_urgent=True)
+
+
+def select_hopeless(now: datetime) -> QuerySet[ListWait]:
+    """Selects the waits that we give up: we no longer read their list, or it still fails after GIVE_UP_AFTER."""
+    shop = _shops_with_list().filter(merchant=OuterRef("merchant"))
+    keeps_failing = Exists(shop.exclude(error="")) & Q(began_at__lte=now - GIVE_UP_AFTER)
+    return ListWait.objects.filter(~Exists(shop) | keeps_failing)
+
+
+def give_up(merchant: Merchant, system_ids: Collection[str]) -> None:
+    """Ends hopeless waits. After the last urgent one, the next doubt tries the list at once."""
+    _select(merchant, system_ids).delete()
+    if not ListWait.objects.filter(merchant=merchant, is_urgent=True).exists():
+        PriceSource.shops.filter(merchant=merchant, resumes_at=None).update(asked_at=None)
+
+
+def select_shops_to_ask_again() -> QuerySet[Merchant]:
+    """Selects the merchants with an urgent wait for which no list is on its way."""
+    idle = _shops_with_list().filter(asked_at=None, file__status__in=CatalogueFile.FINISHED)
+    urgent = ListWait.objects.filter(is_urgent=True)
+    return Merchant.objects.filter(pk__in=idle.values("merchant")).filter(pk__in=urgent.values("merchant"))
+
+
+def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
+    """Queues a reading of the merchant's list, unless one is owed already."""
+    shops = _shops_with_list().filter(merchant=merchant)
+    source = shops.select_for_update(no_key=True).only("kind", "asked_at").first()
+    if source is None:
+        return
+    PriceSource.objects.filter(pk=source.pk).update(asked_at=max(now, source.asked_at or now))
+    if source.asked_at is None:
+        _queue_reading(source, now)
+
+
+def is_list_owed(source: PriceSource) -> bool:
+    """Returns whether we have asked for the shop's list, and have not read it since."""
+    return PriceSource.objects.filter(pk=source.pk, asked_at__isnull=False).exists()
+
+
+def note_reading(source: PriceSource, *, read_at: datetime, now: datetime) -> None:
+    """Notes that a list was read. Queues another reading if a doubt has arisen since."""
+    PriceSource.objects.filter(pk=source.pk, asked_at__lte=read_at).update(asked_at=None)
+    if is_list_owed(source):
+        _queue_reading(source, now)
+
+
+def _queue_reading(source: PriceSource, now: datetime) -> None:
+    sources = PriceSource.objects.values_list("checked_at", "merchant__catalogue_settings__rows")
+    checked_at, products = sources.get(pk=source.pk)
+    pages = (products or 0) // PRODUCTS_PER_PAGE
+    due_at = (checked_at or now) + pages * PAUSE_PER_PAGE
+    command = NewMessage(source.CHECK_COMMAND, str(source.pk), {"source_id": source.pk})
+    publish([command], delay=max(due_at - now, timedelta(0)))
+
+
+def adopt_stored_doubts(source: PriceSource) -> None:
+    """Gives waits to the doubts that are stored only as an entered price that is neither shown nor on offer."""
+    if source.merchant is None or source.asked_at is None:
+        return
+    unshown = state.locking_rows().filter(merchant=source.merchant, shown_price=None, price__isnull=False)
+    listings = list(unshown.filter(entered_price__isnull=False).exclude(entered_price=F("price")))
+    waits = []
+    for listing in listings:
+        wait = ListWait(merchant=source.merchant, system_id=listing.system_id, began_at=source.asked_at)
+        wait.replaced = [Appearance.of_listing(listing).as_json()]
+        wait.entered_price = listing.entered_price
+        wait.is_urgent = True
+        waits.append(wait)
+        listing.entered_price, listing.shown_price = None, listing.price
+    state.save(listings)
+    ListWait.objects.bulk_create(waits, ignore_conflicts=True)
+
+
+def _shops_with_list() -> QuerySet[PriceSource]:
+    followed = PriceSource.objects.filter(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY), stopped_at=None, paused_at=None)
+    last_read = Coalesce("succeeded_at", "followed_at")
+    return followed.alias(last_read=last_read).filter(last_read__gt=Now() - settings.SOURCE_ALARM_AFTER)
+
+
+def _select(merchant: Merchant, system_ids: Iterable[str]) -> QuerySet[ListWait]:
+    return ListWait.objects.filter(merchant=merchant, system_id__any_of=list(system_ids))
+
+
+def _load(merchant: Merchant, system_ids: Iterable[str]) -> dict[str, ListWait]:
+    return {wait.system_id: wait for wait in _select(merchant, system_ids)}
+
+
+def _list_replaced(wait: ListWait) -> list[Appearance]:
+    return [Appearance.from_json(each) for each in wait.replaced]
+
+
+def _save(waits: Sequence[ListWait]) -> None:
+    ListWait.objects.bulk_create(
+        waits,
+        update_conflicts=True,
+        unique_fields=["merchant", "system_id"],
+        update_fields=["began_at", "replaced", "entered_price", "is_urgent"],
+    )

@@ -1,0 +1,164 @@
+"""Each wait for a shop's list ends, and a list from the shop's cache undoes no webhook."""
+
+from datetime import timedelta
+from decimal import Decimal
+
+import pytest
+from django.utils import timezone
+
+from jobs.testing import published
+from pricing.events import CHECK_SOURCE
+from pricing.following.sources import services
+from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, PriceSource
+from tests.helpers import cast
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.shopify import ShopifyShop
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+BOTTLE = ShopWine(1)
+
+
+def followed(site, *products, system=WooCommerceShop, **options):
+    shop = system(site, list(products), **options)
+    shop.follow()
+    shop.has_location = False
+    CatalogueSettings.objects.update(smallest_share=1)
+    return shop
+
+
+def reprice(shop, product, price):
+    product.variants[0].regular = Decimal(price)
+    shop.report_variant(product, product.variants[0])
+
+
+def test_a_failed_reading_is_repeated_within_minutes_and_a_sale_needs_none(site):
+    shop = followed(site, cut := simple(11, 1, 30), reduced := simple(12, 2, 40))
+    with shop.failing_list():
+        reprice(shop, cut, 22)
+        reduced.variants[0].sale = Decimal(32)
+        shop.report_product(reduced)
+        shop.settle()
+        shop.pass_minutes(3)
+    assert (shop.offers(), shop.source.failures) == ({BOTTLE: 30, ShopWine(2): 32}, 2)
+    shop.pass_minutes(12)
+    assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
+
+
+@pytest.mark.parametrize(("tax_factor", "expected"), [("1", [20, 22, 50]), ("1.2", [24, 36])])
+def test_once_the_list_is_denied_a_price_counts_unless_the_shop_adds_vat(site, tax_factor, expected):
+    shop = followed(site, wine := simple(11, 1, 30), known := simple(12, 2, 40), tax_factor=tax_factor)
+    reprice(shop, known, 20)
+    shop.settle()
+    before = shop.offers()
+    with shop.failing_list(403):
+        reprice(shop, wine, 22)
+        shop.report_product(simple(13, 3, 50))
+        shop.settle()
+        shop.pass_minutes(20)
+        assert shop.offers() == before
+        shop.pass_minutes(10)
+    assert (sorted(shop.offers().values()), ListWait.objects.count()) == (expected, 0)
+
+    reprice(shop, wine, 21)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == shop.shown(Decimal(21))
+
+
+@pytest.mark.expensive
+def test_a_wait_ends_when_its_shop_is_paused(site):
+    shop = followed(site, simple(12, 2, 40))
+    shop.report_product(simple(11, 1, 30))
+    services.pause(source=shop.source, now=timezone.now())
+    shop.pass_minutes(0)
+    assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (30, 0)
+
+
+def test_a_doubt_is_answered_although_the_list_before_it_was_the_same(site):
+    shop = followed(site, simple(12, 2, 40))
+    shop.products.append(new := simple(11, 1, 30))
+    with shop.reading():
+        shop.report_product(new)
+    assert shop.offers() == shop.best_prices()
+
+
+@pytest.mark.parametrize("system", [WooCommerceShop, pytest.param(ShopifyShop, marks=pytest.mark.expensive)])
+def test_a_cached_list_undoes_no_webhook_and_is_read_again(site, system):
+    cut, sold, deleted, unreported = (simple(10 + number, number, 30) for number in range(1, 5))
+    shop = followed(site, cut, sold, deleted, unreported, system=system)
+    unreported.variants[0].regular = Decimal(35)
+    with shop.cached_list():
+        reprice(shop, cut, 25)  # $30 looks like this price with VAT
+        sold.variants[0].stock = 0
+        shop.report_product(sold)
+        shop.products.remove(deleted)
+        shop.report_deletion(deleted)
+        shop.check()
+    assert (shop.offers().keys(), shop.offers()[ShopWine(4)]) == ({BOTTLE, ShopWine(4)}, 35)
+    shop.pass_minutes(5)
+    assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
+
+
+def test_after_a_quarter_of_an_hour_we_believe_the_list_and_stop_reading_it(site):
+    shop = followed(site, wine := simple(11, 1, 30))
+    shop.report_deletion(wine)
+    shop.check()
+    shop.pass_minutes(10)
+    assert shop.offers() == {}
+    shop.pass_minutes(5)
+    readings = len(published(CHECK_SOURCE))
+    shop.pass_minutes(5)
+    assert (shop.offers(), len(published(CHECK_SOURCE))) == ({BOTTLE: 30}, readings)
+
+
+@pytest.mark.parametrize("listed", ["61.20", pytest.param("85.20", marks=pytest.mark.expensive)])
+def test_a_waiting_price_is_no_evidence_of_vat(site, listed):
+    shop = followed(site, wine := simple(11, 1, 68))
+    reprice(shop, wine, 71)
+    wine.variants[0].regular = Decimal(listed)
+    shop.settle()
+    assert AnyOffer.objects.values_list("price_usd", "tax").get() == (Decimal(listed), "")
+
+
+@pytest.mark.expensive
+def test_a_draft_does_not_return_at_the_price_that_a_waiting_one_has_replaced(site):
+    shop = followed(site, wine := with_sizes(20, 1, 30, 60))
+    reprice(shop, wine, 37)
+    for wine.status in ("draft", "publish"):
+        shop.report_product(wine)
+    assert BOTTLE not in shop.offers()
+    shop.settle()
+    shop.pass_minutes(15)
+    assert shop.offers() == shop.best_prices()
+
+
+def test_a_complete_list_ends_an_offer_that_has_outlived_its_listing_but_none_from_the_api(site):
+    shop = followed(site, wine := simple(11, 1, 30))
+    sent = cast.price("50", at=shop.merchant, of=cast.wine("9", name="Cuvée 9", vintage=2019))
+    with shop.late_webhooks():
+        wine.year = 2020
+        shop.report_product(wine)
+        AnyOffer.objects.exclude(wine=sent.wine_id).update(seen_at=timezone.now())  # as an import confirms it
+    assert BOTTLE in shop.offers()
+    shop.check()
+    assert shop.offers() == {ShopWine(1, year=2020): 30, ShopWine(9): 50}
+
+
+def test_a_doubt_that_is_stored_without_a_wait_gets_its_answer(site):
+    shop = followed(site, wine := simple(11, 1, 45), tax_factor="1.2")
+    with shop.cached_list():
+        wine.variants[0].regular = Decimal(35)
+        Listing.objects.update(entered_price=35, shown_price=None, price_digest=None)
+        PriceSource.objects.update(asked_at=timezone.now() - timedelta(minutes=1))
+        shop.check()
+    shop.pass_minutes(5)
+    assert shop.offers() == {BOTTLE: 42}
+
+
+def test_a_product_that_was_restored_before_its_deletion_reached_us_stays(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)])
+    shop.report_product(wine)
+    with shop.late_webhooks():
+        shop.report_deletion(wine)
+        shop.report_restoring(wine)
+    assert shop.offers() == {BOTTLE: 30}

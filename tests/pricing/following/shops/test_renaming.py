@@ -1,0 +1,90 @@
+"""Variations follow their product's name, and no price passes from one wine to another."""
+
+from decimal import Decimal
+
+import pytest
+
+from jobs.testing import published
+from pricing.events import OFFER_WITHDRAWN
+from pricing.following.product_pages.attributes import Attribute
+from pricing.following.shops.webhook_fields import ProductTexts
+from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
+from pricing.following.shops.woocommerce.terms import read_price_range
+from pricing.names.listed import PricePair
+from tests.helpers.model_shops.products import ShopWine, with_sizes
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+
+MAGNUM = [Attribute("Size", ("Magnum",))]
+
+
+@pytest.mark.parametrize(
+    ("title", "options", "old_name", "expected"),
+    [
+        ("Volnay 2015 - Magnum", MAGNUM, "Volnay 2016", "Volnay 2016 - Magnum"),
+        ("AUTO-DRAFT - Magnum", MAGNUM, "", "Volnay 2016 - Magnum"),
+        ("Volnay 2016 - Santenots - Magnum", MAGNUM, "", "Volnay 2016 - Magnum"),
+        ("Volnay 2015 (Copy)", MAGNUM, "", "Volnay 2016"),
+        ("Volnay 2015 Magnum", [], "Volnay 2015", "Volnay 2016 Magnum"),
+        ("Volnay 2016 Magnum", [], "Volnay", "Volnay 2016 Magnum"),
+    ],
+)
+def test_a_variation_gets_the_name_and_keeps_its_size(title, options, old_name, expected):
+    assert rename(ProductTexts(title, options=options), "Volnay 2016", old_name=old_name).title == expected
+
+
+@pytest.mark.parametrize(
+    ("price_html", "has_list", "expected"),
+    [
+        ("£12.00 &ndash; £48.00", False, {"half", "bottle", "magnum"}),
+        ("10,00 € &ndash; 40,00 €", True, {"half", "magnum"}),
+        ("£24.00 &ndash; £48.00", False, {"magnum"}),
+        ("<del>£12.00</del> <ins>£9.00</ins>", False, set()),
+        ("", True, set()),
+        ("", False, {"half", "bottle", "magnum"}),
+    ],
+)
+def test_a_range_confirms_the_prices_at_its_ends(price_html, has_list, expected):
+    prices = {"bottle": PricePair(20, 24), "half": PricePair(10, 12), "magnum": PricePair(40, 48)}
+    assert find_confirmed(prices, read_price_range(price_html), has_list=has_list) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+class TestInAShop:
+    def test_the_next_vintage_waits_for_its_own_price(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)])
+        shop.follow()
+        shop.report_creation(wine)
+        wine.year, wine.variants[0].regular = 2020, Decimal(25)
+        shop.report_creation(wine)
+        assert shop.offers() == {ShopWine(1, 1500, 2020): 46}
+        shop.settle()
+        shop.report_product(wine)
+        assert shop.offers() == shop.best_prices()
+
+    def test_it_gets_its_price_from_a_webhook_that_its_products_has_overtaken(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)])
+        shop.report_creation(wine)
+        wine.year, wine.variants[0].regular = 2020, Decimal(25)
+        earlier = shop.document(wine, wine.variants[0])
+        shop.report_product(wine)
+        assert shop.offers() == {ShopWine(1, 1500, 2020): 46}
+        shop.document = lambda *_: earlier
+        shop.report_variant(wine, wine.variants[0])
+        assert shop.offers() == shop.best_prices()
+
+    def test_a_new_product_is_offered_under_its_published_name(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46, status="draft", draft_name="AUTO-DRAFT")])
+        shop.report_creation(wine)
+        wine.status, wine.draft_name = "publish", ""
+        shop.report_product(wine)
+        assert shop.offers() == shop.best_prices()
+
+    def test_a_reworded_name_ends_no_offer(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)])
+        shop.follow()
+        wine.draft_name, wine.variants[0].regular = "Dom. Essai, Cuvée 1 2019 (organic)", Decimal(21)
+        shop.report_product(wine)
+        shop.report_creation(wine)
+        shop.settle()
+        assert (shop.offers(), published(OFFER_WITHDRAWN)) == (shop.best_prices(), [])
