@@ -529,7 +529,7 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         if file.is_sent and file.is_partial:
             list_waits.ask_for_list(file.merchant, now=now)
         if file.is_shop_list and not file.is_partial:
-            list_waits.finish_list(file, partial(staging.find_listed, file.stage))
+            list_waits.finish_list(file, partial(staging.find_listed, file.stage), is_whole_shop=_is_whole_shop(file))
         if remark := describe_disagreements(file.merchant_id):
             file.settings = {**(file.settings or {}), "years_remark": remark}
             file.save(update_fields=["settings"])

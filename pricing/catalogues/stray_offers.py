@@ -19,16 +19,19 @@ from pricing.offers.services import lapse_offers
 
 # Only wines that a product of the shop is or has been: its merchant may send other prices to the API.
 STRAY_OFFERS = """
-SELECT o.wine_id, o.terms FROM pricing_anyoffer o
-WHERE o.merchant_id = %(merchant)s AND o.withdrawn_at IS NULL AND o.seen_at < %(as_of)s
-  AND NOT EXISTS (
-      SELECT FROM pricing_listing l
-      WHERE l.merchant_id = o.merchant_id AND l.wine_id = o.wine_id AND l.terms = o.terms AND l.price IS NOT NULL)
-  AND o.wine_id IN (
-      SELECT wine_id FROM pricing_listing WHERE merchant_id = %(merchant)s AND system_id <> ''
-      UNION ALL
-      SELECT alias.wine_id FROM pricing_winealias alias JOIN pricing_listing l USING (merchant_id, source_id)
-      WHERE alias.wine_id = o.wine_id AND merchant_id = %(merchant)s AND l.system_id <> '')
+WITH unlisted AS MATERIALIZED (
+    SELECT wine_id, terms FROM pricing_anyoffer
+    WHERE merchant_id = %(merchant)s AND withdrawn_at IS NULL AND seen_at < %(as_of)s
+    EXCEPT
+    SELECT wine_id, terms FROM pricing_listing WHERE merchant_id = %(merchant)s AND price IS NOT NULL
+)
+SELECT wine_id, terms FROM unlisted
+WHERE EXISTS (
+    SELECT FROM pricing_listing l WHERE l.wine_id = unlisted.wine_id AND merchant_id = %(merchant)s AND system_id <> ''
+) OR EXISTS (
+    SELECT FROM pricing_winealias alias JOIN pricing_listing USING (merchant_id, source_id)
+    WHERE alias.wine_id = unlisted.wine_id AND merchant_id = %(merchant)s AND system_id <> ''
+)
 """
 
 

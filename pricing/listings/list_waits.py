@@ -176,18 +176,23 @@ def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Map
         _select(file.merchant, recorded).filter(began_at__lte=file.as_of).delete()
 
 
-def finish_list(file: CatalogueFile, find_listed: Callable[[Collection[str]], Collection[str]]) -> None:
-    """Ends the waits that a list has answered without a usable row. The others that it has met become urgent."""
+def finish_list(
+    file: CatalogueFile, find_listed: Callable[[Collection[str]], Collection[str]], *, is_whole_shop: bool
+) -> None:
+    """Ends the waits that a list has answered without a usable row. Those that it lags behind become urgent."""
     met = ListWait.objects.filter(merchant=file.merchant_id, began_at__lte=file.as_of)
     waits = list(met.select_for_update(skip_locked=True))  # a webhook is renewing the locked ones
     listed = set(find_listed([wait.system_id for wait in waits]))
     answered = []
+    lagging = []
     for wait in waits:
         is_gone = wait.system_id not in listed and is_answer(wait, NOT_ON_SALE, read_at=file.as_of)
         if is_gone or file.as_of >= wait.began_at + CACHE_TIME:
             answered.append(wait.system_id)
+        elif is_whole_shop or wait.system_id in listed:
+            lagging.append(wait.system_id)
     _select(file.merchant, answered).delete()
-    _select(file.merchant, [wait.system_id for wait in waits]).update(is_urgent=True)
+    _select(file.merchant, lagging).update(is_urgent=True)
 
 
 def select_hopeless(now: datetime) -> QuerySet[ListWait]:

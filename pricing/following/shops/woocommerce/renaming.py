@@ -18,7 +18,10 @@ def rename(own: ProductTexts, name: str, *, old_name: str) -> ProductTexts:
     """Returns a variation's texts under its product's name. Without options, only its title may have its size."""
     if own.options:
         ending = " - " + ", ".join(option.values[0] for option in own.options)
-        return own._replace(title=name + ending if own.title.endswith(ending) else name)
+        if own.title.endswith(ending):
+            return own._replace(title=name + ending)
+        return own._replace(title=name)
+
     has_old_name = bool(old_name) and own.title.startswith(old_name)
     has_new_name = own.title.startswith(name) and len(name) > len(old_name)
     if has_old_name and not has_new_name:

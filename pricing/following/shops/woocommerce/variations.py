@@ -133,26 +133,26 @@ def _apply_product(product: VariableProduct, family: ProductFamily, update: Shop
     waiting = list_waits.waiting_prices(product.merchant, listings.keys())
     confirmed = _find_confirmed(product, family, listings, waiting)
     prices = list(update.prices)
-    on_sale, unclear = set(), set()
+    has_offer = False
+    unclear = set()
     for system_id, listing in sorted(listings.items()):
         last_price = waiting.get(system_id) or listing.price
         price = _hold_or_release(product, family, system_id, last_price, has_own_stock=listing.quantity is not None)
         variation = _stored_variation(system_id, listing, price, update.occurred_at, is_waiting=system_id in waiting)
         variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
         if price and _is_other_wine(variation, listing, family, texts):
-            variation = replace(variation, occurred_at=update.occurred_at)  # a newer name stays
-            if system_id not in confirmed or system_id not in texts or state.is_older(variation, listing):
-                variation = replace(variation, price=None)
+            is_known = system_id in confirmed and system_id in texts
+            variation = _as_other_wine(variation, listing, update.occurred_at, is_known=is_known)
 
         if variation.price:
-            on_sale.add(system_id)
+            has_offer = True
         elif (price or last_price) and system_id in listed:
             unclear.add(system_id)
-        if system_id in waiting or variation.price != price or _has_changed(variation, listing):
+        if system_id in waiting or system_id in unclear or _has_changed(variation, listing):
             prices.append(variation)
 
     # The list knows the prices that we lack, and which variations have a stock of their own.
-    if family.in_stock and not on_sale:
+    if family.in_stock and not has_offer:
         unclear.update(listed)
     return replace(update, prices=prices, awaited=frozenset(unclear if family.is_sold else ()))
 
@@ -186,6 +186,14 @@ def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFami
     if family.texts and variation.system_id not in texts:
         listed = renaming.guess_details(listed, family.texts.title)
     return state.is_other_wine(listed, listing)
+
+
+def _as_other_wine(variation: ListedPrice, listing: Listing, at: datetime, *, is_known: bool) -> ListedPrice:
+    """Dates a renamed variation, so that a newer name stays. `is_known`: we have its options and a confirmed price."""
+    renamed = replace(variation, occurred_at=at)
+    if is_known and not state.is_older(renamed, listing):
+        return renamed
+    return replace(renamed, price=None)
 
 
 def _hold_or_release(
