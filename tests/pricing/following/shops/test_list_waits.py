@@ -74,6 +74,7 @@ def test_a_wait_ends_when_its_shop_is_paused(site):
     assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (30, 0)
 
 
+@pytest.mark.expensive
 def test_a_doubt_is_answered_although_the_list_before_it_was_the_same(site):
     shop = followed(site, simple(12, 2, 40))
     shop.products.append(new := simple(11, 1, 30))
@@ -99,6 +100,7 @@ def test_a_cached_list_undoes_no_webhook_and_is_read_again(site, system):
     assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
 
 
+@pytest.mark.expensive
 def test_after_a_quarter_of_an_hour_we_believe_the_list_and_stop_reading_it(site):
     shop = followed(site, wine := simple(11, 1, 30))
     shop.report_deletion(wine)
