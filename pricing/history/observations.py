@@ -24,11 +24,12 @@ OBSERVED = """(
            terms, false, 1, id
     FROM pricing_availability change LEFT JOIN LATERAL (
         SELECT native_price, native_currency FROM pricing_pricehistory history
-        WHERE history.wine_id = change.wine_id AND history.observed_at <= change.observed_at AND NOT late
+        WHERE change.price_usd IS NOT NULL  -- in the ON clause, each withdrawal would read all earlier prices
+          AND history.wine_id = change.wine_id AND history.observed_at <= change.observed_at AND NOT late
           AND (history.merchant_id, history.terms, history.price_usd)
             = (change.merchant_id, change.terms, change.price_usd)
         ORDER BY history.observed_at DESC, history.id DESC LIMIT 1
-    ) last ON change.price_usd IS NOT NULL
+    ) last ON true
 ) observed"""
 HISTORY = f"""
 SELECT wine_id, observed_at, merchant_id, price_usd, native_price, native_currency, terms FROM {OBSERVED}

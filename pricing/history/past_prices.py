@@ -9,6 +9,7 @@ the objects of offers/price_steps.py would double its cost.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
@@ -72,7 +73,9 @@ class OfferHistory(NamedTuple):
         for change, following in pairwise([*self.stock_changes, EndOrReturn(EPOCH, has_ended=False)]):
             at = to_microseconds(change.at)
             if not change.has_ended:
-                stock += [(at, price) for time, price in prices if time <= at][-1:]
+                if prices_until_then := bisect_right(prices, at, key=TIME):
+                    _, last_price = prices[prices_until_then - 1]
+                    stock.append((at, last_price))
             elif not change.is_lapse or following.has_ended:
                 stock.append((at, None))
         if self.withdrawn_at:

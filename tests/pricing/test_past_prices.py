@@ -12,6 +12,7 @@ from pricing.models import Availability
 from pricing.offers.services import withdraw_offers
 from tests.helpers.alerts.market import moment, sell, shop
 from tests.helpers.cast import wine
+from tests.helpers.lines_run import count_lines_run
 from tests.helpers.pricing.pasts import LAPSED, NOW, SOLD_OUT, offer_with, past_of
 
 
@@ -73,3 +74,11 @@ def test_the_stored_history_has_the_old_low_and_knows_a_lapse(is_marked):
     now = timezone.now()
     stored = past_of(*load_histories([wine().pk], since=now - USUAL_PERIOD)[wine().pk], now=now)
     assert (stored.usual, stored.lowest_before.price) == (40, 30)
+
+
+def test_ten_times_the_returns_of_an_offer_are_about_ten_times_the_work():
+    def work_for(days):
+        history = offer_with({day: SOLD_OUT if day % 2 else 40 + day for day in range(days, 0, -1)})
+        return count_lines_run(lambda: past_of(history))
+
+    assert work_for(1_000) < 12 * work_for(100)
