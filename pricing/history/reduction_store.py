@@ -18,6 +18,7 @@ from pricing.offers.selectors import WineOffers, load_offers
 from pricing.shopper import Shopper
 
 WINES_IN_A_RUN = 10_000  # the others wait for the next run
+TIME_FOR_CHUNK = timedelta(minutes=1)  # with less time left, a run ends early: long histories are slow
 ELSEWHERE = "ZZ"  # a country that no shop names
 # Changed wines come first, and among them those that have waited longest.
 DUE_WINES = """
@@ -45,6 +46,8 @@ def refresh(run: Run) -> None:
         with run.fenced():
             check_wines(chunk, now=database.now())
         run.progress(start + len(chunk), len(due))
+        if run.remaining() < TIME_FOR_CHUNK:
+            return
 
 
 def check_wines(wine_ids: Sequence[str], *, now: datetime) -> None:

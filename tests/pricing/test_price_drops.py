@@ -1,12 +1,14 @@
 """Which wines are reduced, and the job that stores them for lists."""
 
 from collections.abc import Callable
+from datetime import timedelta
 from decimal import Decimal
 from typing import Any
 
 import pytest
 from django.utils import timezone
 
+from jobs.testing import run_job
 from pricing.history import price_drops, reduction_store, removing
 from pricing.models import Merchant, Offer, PriceHistory, Reduction, Wine
 from pricing.search.news import list_news
@@ -150,6 +152,20 @@ def test_a_run_checks_a_limited_number_of_wines_and_the_next_one_goes_on(monkeyp
     for number in range(3):
         fell(str(number), "100", "50")
     assert [len(found()), len(found())] == [2, 3]
+
+
+def test_a_run_that_is_short_of_time_completes_and_the_next_one_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(reduction_store, "HISTORIES_AT_ONCE", 1)
+    for number in range(3):
+        fell(str(number), "100", "50")
+
+    with monkeypatch.context() as short_of_time:
+        short_of_time.setattr(reduction_store, "TIME_FOR_CHUNK", timedelta.max)
+        run_job("price-drops")
+    assert Reduction.objects.count() == 1
+
+    run_job("price-drops")
+    assert Reduction.objects.count() == 3
 
 
 def test_an_unchanged_wine_is_checked_once_a_day() -> None:

@@ -78,7 +78,9 @@ def project() -> None:
 
 def refresh_price_drops() -> None:
     """Runs the scheduled job that finds the reduced wines."""
-    run: Any = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
+    run: Any = SimpleNamespace(
+        fenced=transaction.atomic, progress=lambda *_, **__: None, remaining=lambda: timedelta.max
+    )
     reduction_store.refresh(run)
 
 
