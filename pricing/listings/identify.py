@@ -149,7 +149,7 @@ class Identifier:
         aliases = self.known.list_aliases(wine, source)
         if len(aliases) < MAX_ALIASES and all(_alias(each) != _alias(described) for each in aliases):
             self.known.aliases[wine].append(Alias(source, described))
-            wine.descriptions.append(described)
+            wine.add_alias(described)
             self.known.index(wine, described.keys.stored)
             self.changes.aliases.append((wine, source, described))
 

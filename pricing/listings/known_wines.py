@@ -86,7 +86,7 @@ class KnownWines:
         for wine_id, title, *details, merchant_id, source_id in fetch_by_index(LOAD_ALIASES, ids):
             if known := self.by_id.get(wine_id):
                 vintage = None if known.vintage_unknown else Vintage(known.vintage)
-                known.descriptions.append(Description(title, vintage, known.size_ml, *details))
+                known.add_alias(Description(title, vintage, known.size_ml, *details))
                 self.aliases[known].append(Alias(AliasSource(merchant_id, source_id), known.descriptions[-1]))
         for wine_id, currency, price in fetch_by_index(LOAD_PRICES, ids):
             if known := self.by_id.get(wine_id):

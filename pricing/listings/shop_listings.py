@@ -80,7 +80,7 @@ class ShopListings:
 
     def _had_title(self, product: SoughtWine, wine: KnownWine) -> bool:
         new = product.description
-        if any(contradict(new.name, name) for name in wine.shop_names.values()):
+        if any(contradict(new.name, name) for name in set(wine.shop_names.values())):
             return False
         aliases = self._known.aliases[wine]
         return any(source.merchant_id == self._merchant.pk and _is_same_title(new, old) for source, old in aliases)

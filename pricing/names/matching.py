@@ -106,6 +106,12 @@ class KnownWine:
     def full_name(self) -> str:
         return self.facts.name if self.vintage_unknown else f"{self.facts.name} {self.vintage or 'NV'}"
 
+    def add_alias(self, described: Description) -> None:
+        """Adds a description, unless it repeats the last alias: a list may have one title in thousands of rows."""
+        has_aliases = len(self.descriptions) > 1
+        if not has_aliases or described != self.descriptions[-1]:
+            self.descriptions.append(described)
+
 
 @dataclass(frozen=True)
 class SoughtWine:
@@ -356,7 +362,7 @@ def _is_other_cuvee(one: WineName, other: WineName) -> bool:
 def has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
     """Returns whether the shop sells the wine under other words. Packaging, punctuation and order do not count."""
     name = product.description.name
-    others = (other for source_id, other in wine.shop_names.items() if source_id != product.source_id)
+    others = {other for source_id, other in wine.shop_names.items() if source_id != product.source_id}
     return any(other.spellings != name.spellings or contradict(name, other) for other in others)
 
 
@@ -365,6 +371,6 @@ def price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float |
     factors = (
         max(price / other, other / price)
         for currency, price in product.prices.items()
-        for other in prices.get(currency, ())
+        for other in set(prices.get(currency, ()))
     )
     return min(factors, default=None)
