@@ -27,10 +27,10 @@ from tests.helpers.cellars.links import answer, appears, edited, imported, previ
 from winecellar.cellars.bottles import services
 from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.undo import undo_import
-from winecellar.cellars.matching import links
+from winecellar.cellars.matching import facts, links
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.matching.questions import count_questions
-from winecellar.cellars.models import Bottle, RowFacts
+from winecellar.cellars.models import Bottle, Consumption, RowFacts
 
 pytestmark = pytest.mark.django_db
 MISSPELT = "Château Montroze"
@@ -393,6 +393,47 @@ def test_the_job_takes_the_rows_that_a_batch_has_no_room_for(monkeypatch: pytest
     moves(montrose, to="Pauillac")
     run_job("match-bottles")
     assert RowFacts.objects.filter(region="Pauillac").count() == 5
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rows", [4, 12])
+def test_a_batch_writes_no_more_for_a_wine_with_more_rows(monkeypatch: pytest.MonkeyPatch, rows: int) -> None:
+    for _ in range(rows):
+        typed()
+        Consumption.objects.create(cellar=cellar(), name="Château Montrose", vintage=2016, quantity=1)
+    describe_cellars([cellar().pk])
+    run_job("match-bottles")
+
+    with monkeypatch.context() as small:
+        small.setattr(links, "CHUNK", 1)
+        small.setattr(links, "DUE_AT_ONCE", 2)
+        montrose = appears()
+    assert Bottle.objects.filter(matched_version=facts.DUE).count() == 2
+    assert RowFacts.objects.filter(matched_version=facts.DUE).count() == 2
+
+    run_pending()
+    run_job("match-bottles")
+    assert montrose.bottles.count() == rows
+    assert RowFacts.objects.filter(kind=RowFacts.Kind.NOTE, wine=montrose).count() == rows
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("entries", "in_batch"), [(1, 3), (2, 2), (5, 0)])
+def test_a_batch_takes_fewer_bottles_if_they_have_more_entries(
+    monkeypatch: pytest.MonkeyPatch, entries: int, in_batch: int
+) -> None:
+    monkeypatch.setattr(links, "ENTRIES_PER_CHUNK", 4)
+    monkeypatch.setattr(facts, "FACTS_PER_STATEMENT", 2)
+    for row in (typed(), typed(), typed()):
+        for _ in range(entries):
+            Consumption.objects.create(cellar=cellar(), bottle=row, quantity=1, on=NOW.date())
+    run_job("match-bottles")
+
+    montrose = appears()
+    assert montrose.bottles.count() == in_batch
+
+    run_job("match-bottles")
+    assert RowFacts.objects.filter(kind=RowFacts.Kind.ENTRY, wine=montrose).count() == 3 * entries
 
 
 def count_bottles_read() -> int:

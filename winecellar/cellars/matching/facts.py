@@ -28,6 +28,7 @@ from winecellar.cellars.models import RowFacts
 from winecellar.cellars.note_fields import WINE_FIELDS
 
 ROWS_PER_TRANSACTION = 500
+FACTS_PER_STATEMENT = 5_000  # bottles may have any number of entries, and a JSON array holds at most 256 MB
 VERSION = f"{RULES}{VERSION_TAG}{KNOWLEDGE_TAG}"
 DUE = 0  # as a `matched_version`
 
@@ -126,7 +127,8 @@ def _renew_facts(
         current_rows = lock_rows(ids)
         if current_rows != rows:
             facts = make_facts(current_rows)
-        execute(STORE, [dumps(facts)])
+        for start in range(0, len(facts), FACTS_PER_STATEMENT):
+            execute(STORE, [dumps(facts[start : start + FACTS_PER_STATEMENT])])
 
 
 def _lock_bottles(ids: list[int]) -> BottleSources:

@@ -10,22 +10,26 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from django.db.models import Q
+from django.db import transaction
+from django.db.models import Count, Q
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.lib.database.schemas import take_lock
 from jobs.messages import Message, dumps
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
+from jobs.tasks.api import Task, task
 from pricing.listings.known_wines import load_keys
 from pricing.names import keys
 from winecellar.cellars.matching.facts import DUE, describe_bottles, describe_notes
 from winecellar.cellars.matching.link_rules import LinkChooser, read_link
-from winecellar.cellars.models import Bottle, RowFacts
+from winecellar.cellars.models import Bottle, Consumption, RowFacts
 
 RULES = 1  # raise it when the same bottle gets another link, so that the job matches all stored ones again
 VERSION = keys.VERSION + RULES
 CHUNK = 500  # rows that one transaction matches
+ENTRIES_PER_CHUNK = 5_000  # of the diary, which are described together with their bottles
+DUE_AT_ONCE = 5_000  # bottles, and notes, that one transaction leaves to the job
 # Not `fetch_by_index`: it turns off bitmap scans, without which the index of keys cannot be used.
 USE_KEY_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
 # The rows that are some wines, may be them, or are other vintages of them.
@@ -69,12 +73,27 @@ def follow_wines(messages: Sequence[Message]) -> None:
     bottle_ids = sorted(pk for (pk,) in fetch_tuples(FIND_AFFECTED, wines))
     note_ids = sorted(pk for (pk,) in fetch_tuples(FIND_AFFECTED_NOTES, wines))
 
-    _match(bottle_ids[:CHUNK])
-    describe_bottles(bottle_ids[:CHUNK])
-    _make_due(bottle_ids[CHUNK:])
+    chunk = _take_chunk(bottle_ids)
+    _match(chunk)
+    describe_bottles(chunk)
+    _leave_to_job(make_bottles_due, bottle_ids[len(chunk) :])
 
     describe_notes(note_ids[:CHUNK], matched_version=VERSION)
-    RowFacts.objects.filter(entry__in=note_ids[CHUNK:]).update(matched_version=DUE)
+    _leave_to_job(make_notes_due, note_ids[CHUNK:])
+
+
+@task
+def make_bottles_due(bottle_ids: list[int]) -> None:
+    with transaction.atomic():
+        _take_turn()
+        _make_due(bottle_ids)
+
+
+@task
+def make_notes_due(note_ids: list[int]) -> None:
+    with transaction.atomic():
+        _take_turn()
+        RowFacts.objects.filter(entry__in=note_ids).update(matched_version=DUE)
 
 
 def match_due_bottles(run: Run) -> None:
@@ -98,11 +117,34 @@ def _take_turn() -> None:
     take_lock("bottle matching")
 
 
+def _take_chunk(bottle_ids: list[int]) -> list[int]:
+    """Returns the first bottles that fit into a chunk with their entries. None may fit."""
+    first_ids = bottle_ids[:CHUNK]
+    entries = Consumption.objects.filter(bottle__in=first_ids)
+    entry_counts = dict(entries.values_list("bottle").annotate(Count("pk")))
+
+    total = 0
+    for index, bottle_id in enumerate(first_ids):
+        total += entry_counts.get(bottle_id, 0)
+        if total > ENTRIES_PER_CHUNK:
+            return first_ids[:index]
+    return first_ids
+
+
+def _leave_to_job(make_due: Task[[list[int]], None], ids: list[int]) -> None:
+    """Makes the first rows due at once, and enqueues tasks for the others."""
+    if ids:
+        make_due.call(ids[:DUE_AT_ONCE])
+    for start in range(DUE_AT_ONCE, len(ids), DUE_AT_ONCE):
+        make_due.enqueue(ids[start : start + DUE_AT_ONCE])
+
+
 def _match_due_chunk() -> int:
     _take_turn()
     due = Bottle.objects.filter(_is_due())
     unlocked = due.order_by().select_for_update(no_key=True, skip_locked=True)
-    bottle_ids = list(unlocked.values_list("pk", flat=True)[:CHUNK])
+    due_ids = list(unlocked.values_list("pk", flat=True)[:CHUNK])
+    bottle_ids = _take_chunk(due_ids) or due_ids[:1]
     _match(bottle_ids)
     describe_bottles(bottle_ids)
     Bottle.objects.filter(pk__in=bottle_ids).update(matched_version=VERSION)
