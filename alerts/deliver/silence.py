@@ -8,7 +8,7 @@ Guarantee: a run sends a person at most one email, and an alert is in another on
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import NamedTuple
 
 from django.conf import settings
@@ -41,7 +41,9 @@ from winecellar.accounts.emails import ComposedEmail
 
 ALERTS_AT_ONCE = 500
 FIRST_LOOK = 20  # wines of a search: nearly always, one of them has a shop that we can read
+WINES_PER_PERSON = 500_000  # that a run reads after the first look. Further searches wait for another run
 ALERTS_SHOWN = 30
+NEVER = datetime.min.replace(tzinfo=UTC)
 # The searches whose words are in an unread product, whatever its shop.
 HAS_UNREAD_WORDS = """
 SELECT alert_id FROM alerts_searchkey WHERE coalesce(wish_query, query) IN (
@@ -64,7 +66,7 @@ def notify_of_silence(run: Run) -> None:
     user_ids: set[int] = set()
     last_id = 0
     while alerts := list(with_owner(candidates, "user").filter(pk__gt=last_id)[:ALERTS_AT_ONCE]):
-        user_ids |= {alert.user_id for alert in _find_silent(alerts, (), downtimes, limit=FIRST_LOOK, now=now)}
+        user_ids |= {alert.user_id for alert in _take_first_look(alerts, (), downtimes, now)}
         last_id = alerts[-1].pk
     for done, user_id in enumerate(sorted(user_ids), start=1):
         if due := _find_due(user_id, downtimes, now):
@@ -104,22 +106,28 @@ def _may_cover_only_unread() -> Q:
     return Q(silence_emailed_at=None) & (has_words | may_lack_shops)
 
 
-def _find_silent(
-    alerts: Collection[Alert], twins: Iterable[Twins], downtimes: Downtimes, *, limit: int | None, now: datetime
+def _take_first_look(
+    alerts: Collection[Alert], twins: Iterable[Twins], downtimes: Downtimes, now: datetime
 ) -> dict[Alert, Silence]:
-    """Returns the alerts that are silent, and whose owners do not know. With a `limit`, some may prove not to be."""
-    reaches = find_reach(alerts, twins, limit=limit)
-    silent = {}
+    """Returns the alerts that seem silent. A search with more than FIRST_LOOK wines may prove not to be."""
+    reaches = find_reach(alerts, twins, limit=FIRST_LOOK)
+    suspected = {}
     for alert in alerts:
-        reach = reaches[alert.pk]
-        if not reach.is_empty:
-            if _may_be_cut_off(alert, reach, downtimes, now):
-                silent[alert] = Silence(reach)
-        elif alert.silence_emailed_at is None:
-            country = delivery_country(alert.user.country, alert.user.time_zone)
-            if unread := unread_of_alert(alert, country=country, now=now):
-                silent[alert] = Silence(reach, unread)
-    return silent
+        if silence := _find_silence(alert, reaches[alert.pk], downtimes, now):
+            suspected[alert] = silence
+    return suspected
+
+
+def _find_silence(alert: Alert, reach: Reach, downtimes: Downtimes, now: datetime) -> Silence | None:
+    """Returns why an alert is silent, or None if it is not, or if its owner knows."""
+    if not reach.is_empty:
+        return Silence(reach) if _may_be_cut_off(alert, reach, downtimes, now) else None
+    if alert.silence_emailed_at is not None:
+        return None
+
+    country = delivery_country(alert.user.country, alert.user.time_zone)
+    unread = unread_of_alert(alert, country=country, now=now)
+    return Silence(reach, unread) if unread else None
 
 
 def _may_be_cut_off(alert: Alert, reach: Reach, downtimes: Downtimes, now: datetime) -> bool:
@@ -135,9 +143,9 @@ def _find_due(user_id: int, downtimes: Downtimes, now: datetime) -> dict[Alert, 
     twins = find_twins(user_id)
     own = _select_active(now).filter(user=user_id).exclude(pk__in=[pair.for_page.pk for pair in twins])
     alerts = list(with_owner(own.select_related("wine"), "user").order_by("pk"))
-    for limit in (FIRST_LOOK, None):
-        silent = _find_silent(alerts, twins, downtimes, limit=limit, now=now)
-        alerts = list(silent)
+    suspected = _take_first_look(alerts, twins, downtimes, now)
+    silent = _confirm(suspected, downtimes, now)
+
     reported = FollowedBottle.objects.filter(user=user_id).exclude(missing_emailed_at=None)
     reported_pages = set(reported.values_list("source", flat=True))
     return {
@@ -145,6 +153,27 @@ def _find_due(user_id: int, downtimes: Downtimes, now: datetime) -> dict[Alert, 
         for alert, silence in silent.items()
         if silence.unread or any(stockist.page_id not in reported_pages for stockist in silence.reach.stockists)
     }
+
+
+def _confirm(suspected: Mapping[Alert, Silence], downtimes: Downtimes, now: datetime) -> dict[Alert, Silence]:
+    """Returns the alerts that are surely silent, in the same order. Reads all wines of one search at a time.
+
+    Searches that an email has named come last, so that the next run gets to the others.
+    """
+    confirmed = {alert: silence for alert, silence in suspected.items() if not silence.reach.has_more}
+    in_doubt = [alert for alert in suspected if alert not in confirmed]
+    in_doubt.sort(key=lambda alert: alert.silence_emailed_at or NEVER)
+
+    wines_read = 0
+    for alert in in_doubt:
+        reach = find_reach([alert], (), limit=None)[alert.pk]
+        if silence := _find_silence(alert, reach, downtimes, now):
+            confirmed[alert] = silence
+        wines_read += reach.known
+        if wines_read >= WINES_PER_PERSON:
+            break
+
+    return {alert: confirmed[alert] for alert in suspected if alert in confirmed}
 
 
 def _notify(user_id: int, due: Mapping[Alert, Silence], now: datetime) -> None:

@@ -184,3 +184,19 @@ def test_an_alert_begins_with_its_problem_and_then_its_price(barolo):
     assert re.search("This alert gets no prices.* Best price now .* Status ", shown(alert))
     Alert.objects.update(deleted_at=timezone.now())
     assert re.search("You can restore this alert.* Best price now", shown(alert))
+
+
+@pytest.mark.parametrize("searches", [3, 6])
+def test_a_run_reads_no_more_wines_for_more_searches_and_the_next_one_goes_on(barolo, monkeypatch, searches):
+    monkeypatch.setattr(silence, "FIRST_LOOK", 1)
+    monkeypatch.setattr(silence, "WINES_PER_PERSON", 4)
+    wide = [watch("barolo", 10 + number) for number in range(searches)]  # each finds two wines
+    narrow, of_bob = watch("massolino"), watch("barolo", owner="bob")
+    for country in ("GB", "FR"):
+        last_read(country, days_ago=7, failures=9)
+
+    assert len(notices()) == 2
+    assert set(Alert.objects.exclude(silence_emailed_at=None)) == {*wide[:2], narrow, of_bob}
+
+    assert len(notices()) == 1
+    assert set(Alert.objects.exclude(silence_emailed_at=None)) == {*wide[:4], narrow, of_bob}
