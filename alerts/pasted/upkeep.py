@@ -19,7 +19,7 @@ from alerts import services
 from alerts.models import Alert, PageRequest
 from jobs.messages import Message
 from pricing.following import handler
-from pricing.following.pasted import checks, prices, publishing
+from pricing.following.pasted import checks, prices, publishing, shop_lists
 from pricing.following.pasted.services import lock_page
 from pricing.models import FollowedBottle, Merchant, PastedPage, Wine
 
@@ -40,12 +40,13 @@ def settle_page(source_id: int) -> None:
         page = lock_page(source_id)
         if any(map(publishing.is_personal, page.bottles.exclude(listing_id=""))):
             take_back(page, now=timezone.now())
+        listed_wines = shop_lists.find_wines(page.address)
         for followed in page.bottles.order_by("pk"):
-            _settle(followed, timezone.now())
+            _settle(followed, listed_wines, timezone.now())
 
 
-def _settle(followed: FollowedBottle, now: datetime) -> None:
-    if listed := publishing.find_in_shop_list(followed):
+def _settle(followed: FollowedBottle, listed_wines: Sequence[Wine], now: datetime) -> None:
+    if listed := publishing.find_in_shop_list(followed, listed_wines):
         publishing.end(followed, successor=listed, now=now)
         _join_alerts(followed, listed, now)
         return

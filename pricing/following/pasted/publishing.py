@@ -6,6 +6,7 @@ user has corrected stays private for good.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import datetime
 
 from django.conf import settings
@@ -16,7 +17,7 @@ from pricing.corrections import services as corrections
 from pricing.corrections.errors import CorrectionError
 from pricing.currencies import exchange_rates
 from pricing.feeds.errors import FeedError
-from pricing.following.pasted import cleanup, hosts, prices, shop_lists, stored
+from pricing.following.pasted import cleanup, hosts, prices, stored
 from pricing.following.pasted.bottles import PageBottle, describe_bottle, describe_variant, read_bottle
 from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.pasted.pins import is_unambiguous
@@ -144,9 +145,8 @@ def end(followed: FollowedBottle, *, successor: Wine | None = None, now: datetim
     followed.delete()
 
 
-def find_in_shop_list(followed: FollowedBottle) -> Wine | None:
-    """Returns the bottle's wine if we get its price with the shop's whole list by now."""
-    listed = shop_lists.find_wines(followed.source.address)
+def find_in_shop_list(followed: FollowedBottle, listed: Collection[Wine]) -> Wine | None:
+    """Returns the bottle's wine if it is among those that the shop's whole list has for its page by now."""
     wine = find_public_wine(followed) if listed and _is_as_read(followed) else None
     return wine if wine in listed else None
 
