@@ -18,6 +18,6 @@ def test_more_bottles_on_a_page_take_no_more_searches_of_the_shops_list(open_sho
         follow_page(signed_in(follower), shop.page_of(shop.bottles[0]))
         with CaptureQueriesContext(connection) as queries:
             settle_page(PastedPage.objects.get().pk)
-        return sum('"pricing_listing"."url"' in query["sql"] for query in queries)
+        return sum('"pricing_listing"."url"' in str(query["sql"]) for query in queries)
 
     assert 0 < count_searches_with("alice") == count_searches_with("bob")
