@@ -12,11 +12,18 @@ from pricing.models import Listing
 
 # Comparing a shop with the searches takes longer with each wine that each search finds, so we may have to give up.
 RANKING_TIME_LIMIT = timedelta(minutes=2)
+SCHEDULING_TIME_LIMIT = timedelta(seconds=5)  # a run of `due-sources` compares several shops
 
 
 def alerted_listings() -> QuerySet[Listing]:
     """Returns the listings of the wines that active alerts watch, except by a search."""
     return Listing.objects.filter(wine__in=callbacks.wines_with_alerts())
+
+
+def may_be_searched(merchant_id: str) -> bool:
+    """Returns whether a search watches one of the shop's wines, or it takes too long to find out."""
+    breadths = _find_searched_wines(merchant_id, time_limit=SCHEDULING_TIME_LIMIT)
+    return breadths is None or bool(breadths)
 
 
 def list_searched_listings(merchant_id: str, *, broadest: int) -> list[str]:

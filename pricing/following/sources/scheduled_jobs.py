@@ -10,8 +10,7 @@ from django.db.models import Exists, F, OuterRef, Q, QuerySet
 from jobs.lib import database
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
-from pricing import callbacks
-from pricing.following.shops.alerted import alerted_listings
+from pricing.following.shops.alerted import alerted_listings, may_be_searched
 from pricing.following.shops.downloader import delete_old_downloads
 from pricing.following.sources import open_waits
 from pricing.following.sources.services import check_command, discard
@@ -58,7 +57,7 @@ def _advance_searched_shops(run: Run, now: datetime) -> None:
     """Makes the shops due that only searches watch, behind all that are due already."""
     waiting = _may_be_read_early(now).filter(paused_at=None, merchant__isnull=False, early_at__lte=now - SEARCH_DELAY)
     for pk, merchant_id in waiting.order_by("early_at").values_list("pk", "merchant")[:SEARCHED_SHOPS_PER_RUN]:
-        is_searched = bool(callbacks.find_searched_wines(merchant_id))
+        is_searched = may_be_searched(merchant_id)
         with run.fenced():
             if is_searched:
                 waiting.filter(pk=pk).update(due_at=now)
