@@ -279,9 +279,9 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column is_pair_assumed of pricing_listing. "
         "This code does not know the column sort_owner_id of alerts_notification. "
-        "This code does not know the column sort_wine_id of alerts_notification. "
-        "This code does not know the column is_pair_assumed of pricing_listing.",
+        "This code does not know the column sort_wine_id of alerts_notification.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
