@@ -59,17 +59,23 @@ class Text:
                 self.head += piece
         except UnreadableFileError as error:
             self._error = error  # raised after the head, which may have rows
-        if not (name or self.head.strip()):
-            raise self._error or UnreadableFileError(EMPTY)
+        if not self.head.strip():
+            self.check_head()
+            if not name:
+                raise UnreadableFileError(EMPTY)
         self._rest = pieces
         self.ended = False  # true after a line was requested beyond the last one
         self.open_end = False  # true after `lines` has returned a last line without a line break
 
     def pieces(self) -> Iterator[str]:
         yield self.head
+        self.check_head()
+        yield from self._rest
+
+    def check_head(self) -> None:
+        """Raises the UnreadableFileError that has cut the head short, if there was one."""
         if self._error:
             raise self._error
-        yield from self._rest
 
     def lines(self) -> Iterator[str]:
         """Yields the lines with their line breaks: \\n, \\r\\n or \\r."""
@@ -104,7 +110,9 @@ def open_texts(stream: BinaryIO, *, encoding: str, limits: FileLimits, decimal_s
     is_empty = True
     for name, hidden, pieces in read_workbook(stream, limits, decimal_sign or "."):
         is_empty = False
-        yield Text(pieces, name, hidden)
+        text = Text(pieces, name, hidden)
+        yield text
+        text.check_head()  # the caller may have skipped this sheet, but the later ones are missing too
     if is_empty:
         raise UnreadableFileError(EMPTY)
 

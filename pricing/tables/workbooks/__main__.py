@@ -27,6 +27,7 @@ from pricing.tables.workbooks.process import MARK
 # The caps grow with the rows, since the libraries keep all texts and a little of each row.
 BASE_MEMORY, MEMORY_PER_ROW = 160_000_000, 1_500
 BASE_SECONDS, ROWS_PER_SECOND = 10, 200
+BYTES_PER_SECOND = 200_000  # unpacked, since empty cells with a format take time too
 ROWS_OF_XLS = 65_536  # of one sheet
 
 
@@ -72,26 +73,28 @@ def _open(file: BinaryIO, limits: FileLimits) -> Iterable[SheetCells]:
     file.seek(0)
     if is_old:
         limits.check_bytes(size, size)
-        _cap(min(size // 100, ROWS_OF_XLS))
+        _cap(rows=min(size // 100, ROWS_OF_XLS), unpacked=size)
         return xls.read(file)
-    _cap(0)
+    _cap(rows=0, unpacked=0)
     zipped = zipfile.ZipFile(file)
-    limits.check_bytes(sum(part.file_size for part in zipped.infolist()), size)
+    unpacked = sum(part.file_size for part in zipped.infolist())
+    limits.check_bytes(unpacked, size)
+    _cap(rows=0, unpacked=unpacked)
     if ods.CONTENT in zipped.namelist():
-        _cap(ods.count_rows(zipped, limits))
+        _cap(rows=ods.count_rows(zipped, limits), unpacked=unpacked)
         return ods.read(zipped)
     if xlsx.WORKBOOK in zipped.namelist():
         scans = xlsx.scan(zipped, limits)
-        _cap(sum(scan.rows for scan in scans.values()))
+        _cap(rows=sum(scan.rows for scan in scans.values()), unpacked=unpacked)
         return xlsx.read(file, scans)
     raise UnreadableFileError(archive.ZIP_UNSUPPORTED)
 
 
-def _cap(rows: int) -> None:
+def _cap(*, rows: int, unpacked: int) -> None:
     caps = {
         resource.RLIMIT_CORE: 0,
         resource.RLIMIT_AS: BASE_MEMORY + rows * MEMORY_PER_ROW,
-        resource.RLIMIT_CPU: BASE_SECONDS + rows // ROWS_PER_SECOND,
+        resource.RLIMIT_CPU: BASE_SECONDS + max(rows // ROWS_PER_SECOND, unpacked // BYTES_PER_SECOND),
     }
     for name, cap in caps.items():
         with suppress(ValueError, OSError):  # a lower cap exists, or macOS has none for memory

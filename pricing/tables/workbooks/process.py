@@ -32,7 +32,7 @@ def read_workbook(stream: BinaryIO, limits: FileLimits, decimal_sign: str) -> It
     with tempfile.TemporaryFile() as file:
         shutil.copyfileobj(stream, file)
         file.seek(0)
-        with subprocess.Popen(command, stdin=file, stdout=subprocess.PIPE, cwd=ROOT, encoding="utf-8") as child:  # noqa: S603
+        with subprocess.Popen(command, stdin=file, stdout=subprocess.PIPE, cwd=ROOT) as child:  # noqa: S603
             assert child.stdout is not None
             try:
                 for (_, name, hidden), pieces in groupby(_read_output(child.stdout), key=itemgetter(0)):
@@ -41,10 +41,10 @@ def read_workbook(stream: BinaryIO, limits: FileLimits, decimal_sign: str) -> It
                 child.kill()
 
 
-def _read_output(output: IO[str]) -> Iterator[tuple[tuple[int, str, bool], str]]:
+def _read_output(output: IO[bytes]) -> Iterator[tuple[tuple[int, str, bool], str]]:
     """Yields pieces of CSV, each with the number, name and visibility of its sheet."""
     sheet = (0, "", False)
-    while piece := output.read(PIECE) + output.readline():
+    while piece := _read_whole_lines(output):
         text, *parts = piece.split(MARK)
         if text:
             yield sheet, text
@@ -59,3 +59,10 @@ def _read_output(output: IO[str]) -> Iterator[tuple[tuple[int, str, bool], str]]
                 case _:
                     return
     raise UnreadableFileError(TOO_COMPLEX)  # it was killed at a cap
+
+
+def _read_whole_lines(output: IO[bytes]) -> str:
+    """Returns the next lines, or "" at the end. Drops the part of a line that a killed child leaves."""
+    piece = output.read(PIECE) + output.readline()
+    lines, line_break, _ = piece.rpartition(b"\n")
+    return (lines + line_break).decode()

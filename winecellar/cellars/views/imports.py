@@ -168,8 +168,13 @@ def import_columns(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespons
     unused = {number for number, sheet in enumerate(reported) if not sheet["is_used"]}
     is_unknown = len(unused) == len(reported)
     first_sheet, first_column = ColumnPageForm(request.GET).start()
+    try:
+        page = read_page(file, cellar_limits(), first_sheet=first_sheet, first_column=first_column)
+    except UnreadableCellarFileError as error:
+        messages.info(request, str(error))
+        return redirect("import", pk=pk)
     sheets: list[CellarSheetForm] = []
-    for sheet in read_page(file, cellar_limits(), first_sheet=first_sheet, first_column=first_column):
+    for sheet in page:
         use = Use.UNUSED if sheet.number in unused else sheet.layout.use
         sheets.append(CellarSheetForm(data, sheet=sheet, use=Use.CELLAR if is_unknown and not sheets else use))
     form = OptionsForm(data, initial=options._asdict())
