@@ -7,6 +7,7 @@ from datetime import date
 from decimal import Decimal
 from typing import NamedTuple
 
+from pricing.text import one_line
 from winecellar.cellars.bottle_fields import MAX_RATING
 
 MAX_STARS = 5
@@ -43,6 +44,21 @@ def make_content_key(note: NoteDetails) -> str:
     """Returns the `source_key` of a note to which its file gives none."""
     content = f"{note.name}|{note.vintage}|{note.on}|{note.rating}|{note.note}"
     return f"row:{hashlib.blake2s(content.encode(), digest_size=16).hexdigest()}"
+
+
+def is_same_text(one: str, other: str) -> bool:
+    """Compares two notes without their spacing, since browsers and spreadsheets write line breaks differently."""
+    return one_line(one) == one_line(other)
+
+
+def has_text(note: str, text: str) -> bool:
+    """Returns whether a note contains a text, whatever their spacing."""
+    return one_line(text) in one_line(note)
+
+
+def join_texts(note: str, text: str) -> str:
+    """Adds a text to a note that does not have it yet."""
+    return note if has_text(note, text) else f"{note}\n{text}".strip()
 
 
 def to_stars(rating: int) -> Decimal:

@@ -1,5 +1,7 @@
 """A newer version of a file updates the cellar: it never doubles bottles, and keeps what was changed on the site."""
 
+import csv
+import io
 from collections import Counter
 from datetime import date, timedelta
 from decimal import Decimal
@@ -14,10 +16,11 @@ from tests.helpers import soak
 from tests.helpers.cast import described, wine
 from tests.helpers.cellars.cast import SLOT, bottle, cellar
 from tests.helpers.cellars.exports import BOTTLES, INVENTORY, LIST, inventory, tabs
+from tests.helpers.tables.workbooks import xlsx
 from winecellar.cellars.bottles import services
 from winecellar.cellars.importing import own_format
 from winecellar.cellars.importing.apply.services import apply_import
-from winecellar.cellars.importing.export import export_lots
+from winecellar.cellars.importing.export import export_cellar, export_lots
 from winecellar.cellars.importing.plan import ImportOptions
 from winecellar.cellars.importing.preview.services import preview_file
 from winecellar.cellars.importing.undo import undo_import
@@ -465,3 +468,42 @@ def test_a_second_wine_is_not_linked_to_the_first_wine_of_its_producer():
     rows = "Château Rauzan-Ségla,Ségla Margaux,2016,1\nChâteau Rauzan-Ségla,Château Rauzan-Ségla,2016,2\n"
     bring(f"Winery,Wine name,Vintage,Qty\n{rows}".encode())
     assert dict(Bottle.objects.values_list("quantity", "wine_id")) == {1: None, 2: "wn_4417"}
+
+
+TWO_LINES = "Cedar.\r\n\r\nKeep."
+
+
+def export_with_notes_replaced(text):
+    """Returns the rows of the export as a spreadsheet has them."""
+    rows = csv.reader(io.StringIO("".join(export_cellar(cellar())).removeprefix("\ufeff"), newline=""))
+    return [[cell.replace(TWO_LINES, text) for cell in row] for row in rows]
+
+
+def as_csv(rows):
+    csv.writer(out := io.StringIO()).writerows(rows)
+    return out.getvalue().encode()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("save", "text", "changes"),
+    [
+        (as_csv, "Cedar.\n\nKeep.", 0),
+        (lambda rows: xlsx({"Cellar": rows}), "Cedar._x000D_\n_x000D_\nKeep.", 0),
+        (as_csv, "Cedar.\n\nDrink.", 1),
+    ],
+)
+def test_a_saved_export_changes_a_note_only_if_its_words_differ(save, text, changes):
+    bottle(note=TWO_LINES)
+    bring(as_csv([["Winecellar keys", "Name", "Note", "Consumed how"], ["", "Krug", TWO_LINES, "tasted"]]))
+
+    report = look(save(export_with_notes_replaced(text))).report
+
+    assert (len(report["differences"]), report["notes_different"], report["notes"]) == (changes, changes, 0)
+
+
+@pytest.mark.slow
+def test_other_line_breaks_do_not_repeat_the_note_of_a_drunk_bottle():
+    for text in (TWO_LINES, "Cedar. Keep."):
+        bring(as_csv([["Wine", "Date drunk", "Tasting note"], ["Krug", "2025-12-31", text]]))
+    assert Consumption.objects.get().note == TWO_LINES

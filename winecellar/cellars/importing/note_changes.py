@@ -15,7 +15,7 @@ from winecellar.cellars.importing.compare.pairs import name_of
 from winecellar.cellars.importing.export import make_note_key
 from winecellar.cellars.importing.parsed_rows import FileNote
 from winecellar.cellars.models import Bottle, Cellar, Consumption
-from winecellar.cellars.note_fields import NoteDetails
+from winecellar.cellars.note_fields import NoteDetails, has_text, join_texts
 
 
 @dataclass(slots=True)
@@ -94,10 +94,6 @@ def compare_notes(cellar: Cellar, notes: Sequence[FileNote]) -> NoteChanges:
     return changes
 
 
-def join_texts(entry: Consumption, note: NoteDetails) -> str:
-    return entry.note if note.note in entry.note else f"{entry.note}\n{note.note}".strip()
-
-
 def join_marks(entry: Consumption, note: NoteDetails) -> tuple[bool | None, bool]:
     """Returns whether the wine was liked, and whether it was flawed. What the entry says stays."""
     liked = note.liked if entry.liked is None else entry.liked
@@ -116,7 +112,7 @@ def _take(entries: list[Consumption], fitting: Iterable[Consumption]) -> Consump
 
 
 def _has_note(entry: Consumption, note: NoteDetails) -> bool:
-    return note.note in entry.note and note.rating in (None, entry.rating)
+    return has_text(entry.note, note.note) and note.rating in (None, entry.rating)
 
 
 def _differs(entry: Consumption, note: NoteDetails) -> bool:
@@ -125,7 +121,7 @@ def _differs(entry: Consumption, note: NoteDetails) -> bool:
 
 
 def _was_rated_again(entry: Consumption, note: NoteDetails) -> bool:
-    return bool(entry.rating and note.note and note.note in entry.note)
+    return bool(entry.rating and note.note and has_text(entry.note, note.note))
 
 
 def _has_room(entry: Consumption, note: NoteDetails) -> bool:
@@ -134,4 +130,4 @@ def _has_room(entry: Consumption, note: NoteDetails) -> bool:
         return False
     if entry.rating and note.rating and entry.rating != note.rating:
         return False
-    return len(join_texts(entry, note)) <= MAX_NOTE_LENGTH
+    return len(join_texts(entry.note, note.note)) <= MAX_NOTE_LENGTH

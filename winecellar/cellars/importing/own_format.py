@@ -13,7 +13,7 @@ from datetime import date
 from itertools import chain
 from typing import Any
 
-from pricing.exports.formulas import escape_formula
+from pricing.exports.formulas import escape_formula, unescape_formula
 from winecellar.cellars.bottle_fields import FIELDS, BottleDetails
 from winecellar.cellars.bottle_names import vintage_label
 from winecellar.cellars.importing.parsed_rows import ConsumptionDetails, FileNote, Lot
@@ -21,6 +21,7 @@ from winecellar.cellars.note_fields import NoteDetails
 
 KEYS = "Winecellar keys"
 TASTED = "tasted"  # under “Consumed how”, for a note without a bottle
+ESCAPED_RETURN = "_x000D_"  # how Excel stores the first half of a browser's line break
 YES_OR_NO = {True: "yes", False: "no", None: ""}
 # The columns that are no field of a bottle, with their kinds, by the field that they follow. Released columns keep
 # their places, so add one after the last field.
@@ -108,6 +109,11 @@ def _format_opinion(note: ConsumptionDetails | NoteDetails) -> dict[str, str]:
 def _escape_key(key: str) -> str:
     """Escapes spaces, which separate the keys of a lot."""
     return key.replace("%", "%25").replace(" ", "%20")
+
+
+def read_text(cell: str) -> str:
+    """Returns the text of an exported cell, which a spreadsheet may have saved again."""
+    return unescape_formula(cell).replace(ESCAPED_RETURN, "")
 
 
 def split_keys(cell: str) -> list[str]:

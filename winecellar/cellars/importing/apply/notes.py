@@ -9,10 +9,10 @@ from typing import Any
 
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.importing.export import describe_note
-from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_marks, join_texts
+from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_marks
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.models import Cellar, Consumption, Import
-from winecellar.cellars.note_fields import NoteDetails
+from winecellar.cellars.note_fields import NoteDetails, join_texts
 from winecellar.cellars.notes.services import CHUNK, add_notes
 
 MARKS = ("liked", "is_flawed")
@@ -61,7 +61,7 @@ def _join_earlier_notes(cellar: Cellar, now: datetime) -> None:
 
 
 def _join(entry: Consumption, note: NoteDetails) -> None:
-    entry.note, entry.source_key = join_texts(entry, note), note.source_key
+    entry.note, entry.source_key = join_texts(entry.note, note.note), note.source_key
     entry.liked, entry.is_flawed = join_marks(entry, note)
     if not entry.rating:
         entry.rating, entry.in_stars = note.rating, note.in_stars

@@ -30,6 +30,7 @@ from winecellar.cellars.importing.compare.pairs import (
     source_of,
 )
 from winecellar.cellars.importing.parsed_rows import Consumed, ConsumptionDetails, Lot, ParsedFile
+from winecellar.cellars.note_fields import is_same_text, join_texts
 
 # A preview lists changes in this order, and then those of further fields. The IDs of stored previews depend on it.
 LISTED_FIRST = (
@@ -205,7 +206,7 @@ def _compare_exported(row: HeldRow, pair: Pair, parsed: ParsedFile) -> Iterator[
 
 def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt | None) -> Iterator[Difference]:
     """Yields the fields that the file has changed since the last import. An empty cell changes nothing."""
-    details = pair.lot.details
+    details = _keep_line_breaks(pair.lot.details, row)
     if not pair.bottles or _pick_compared(details) == _pick_compared(row.details):
         return
     values: defaultdict[Doubt | None, dict[str, Any]] = defaultdict(dict)
@@ -232,6 +233,16 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
         values[reason].update(zip(names, new, strict=True))
     for reason, changed in values.items():
         yield Difference(DifferenceKind.CHANGED, row, pair.bottles, reason, pair, values=changed)
+
+
+def _keep_line_breaks(details: BottleDetails, row: HeldRow) -> BottleDetails:
+    """Returns the file's details with the note as we have stored it, if only its spacing differs."""
+    if details.note == row.details.note:
+        return details
+    for stored in (row.details.note, row.listed_as.note):
+        if is_same_text(details.note, stored):
+            return details._replace(note=stored)
+    return details
 
 
 def _was_misnamed(row: HeldRow, details: BottleDetails, parsed: ParsedFile) -> bool:
@@ -332,7 +343,7 @@ def _make_history(consumed: Iterable[Consumed], *, used_keys: Collection[str]) -
 def _merge(old: DiaryRow, new: ConsumptionDetails) -> ConsumptionDetails | None:
     """Merges a file's rating and note into a diary entry. Returns None if there is nothing new."""
     rating = old.rating or new.rating
-    note = old.note if new.note in old.note else f"{old.note}\n{new.note}".strip()
+    note = join_texts(old.note, new.note)
     return None if (rating, note) == (old.rating, old.note) else new._replace(rating=rating, note=note)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from winecellar.cellars.bottles.keys import normalize_key
 from winecellar.cellars.importing.compare.pairs import FindWines, HeldRow, name_of, source_of
 from winecellar.cellars.importing.parsed_rows import FileNote, Lot, ParsedFile
-from winecellar.cellars.note_fields import WINE_FIELDS, NoteDetails, make_content_key
+from winecellar.cellars.note_fields import WINE_FIELDS, NoteDetails, is_same_text, make_content_key
 
 
 def select_compared(parsed: ParsedFile, rows: Sequence[HeldRow]) -> Sequence[HeldRow]:
@@ -46,7 +46,8 @@ def list_notes_beside(rows: Sequence[HeldRow]) -> Iterator[FileNote]:
             continue
         for pair in row.pairs.values():
             listed = pair.lot.details
-            says_more = listed.note not in ("", row.details.note) or listed.rating not in (None, row.details.rating)
+            has_other_text = listed.note and not is_same_text(listed.note, row.details.note)
+            says_more = has_other_text or listed.rating not in (None, row.details.rating)
             if says_more and not pair.lot.is_exported:
                 wine = {name: getattr(row.details, name) for name in WINE_FIELDS}
                 note = NoteDetails(**wine, rating=listed.rating, note=listed.note)

@@ -10,7 +10,6 @@ import html
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from pricing.exports.formulas import unescape_formula
 from winecellar.cellars.bottle_fields import MAX_RATING
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.importing import own_format
@@ -41,7 +40,7 @@ WINECELLAR = ExportingProgram(
     "Winecellar",
     [{own_format.KEYS}],
     {kind: (header,) for header, kind in own_format.COLUMNS.items()},
-    read_text=unescape_formula,
+    read_text=own_format.read_text,
     rating_scale=MAX_RATING,
 )
 CELLARTRACKER = ExportingProgram(
