@@ -314,3 +314,74 @@ def test_a_number_among_notes_does_not_make_them_ratings(notes):
 def test_a_remark_among_french_ratings_does_not_make_them_notes():
     parsed = table("Vin,Quantité,Note", "Musar,1,17/20", "Huet Le Mont,1,15/20", "Vietti Barolo,1,pas goûté")
     assert [lot.details.rating for lot in parsed.lots] == [85, 75, None]
+
+
+def test_a_state_that_is_a_place_is_no_status():
+    parsed = table("Wine,Qty,State", "Monte Bello,2,CA", "Monte Bello,1,", "Cayuse Syrah,3,Washington")
+    assert lots(parsed) == [("Monte Bello", 3), ("Cayuse Syrah", 3)]
+    assert (parsed.left_out, parsed.questions) == ({}, [])
+
+
+def test_a_single_known_status_makes_a_state_the_status():
+    parsed = table("Wine,Qty,State", *["Musar,1,closed"] * 301, "Krug,1,drunk")
+    assert lots(parsed) == [("Musar", 301)]
+
+
+def test_a_status_that_we_do_not_know_is_reported():
+    assert list(table("Wine,Qty,Status", "Musar,1,lent").left_out) == ["Status"]
+
+
+@pytest.mark.parametrize(("ticked", "unticked"), [("TRUE", "FALSE"), ("WAHR", "FALSCH"), ("x", "")])
+@pytest.mark.parametrize(("header", "questions"), [("Insured", 0), ("Riserva", 1), ("Magnum", 1)])
+def test_we_ask_about_check_boxes_only_if_their_header_describes_a_wine(header, questions, ticked, unticked):
+    parsed = table(f"Wine,Qty,{header}", f"Vietti Barolo,2,{ticked}", f"Vietti Barolo,1,{unticked}")
+    assert len(parsed.questions) == questions
+
+
+@pytest.mark.parametrize("header", ["nomCru;label", "Nom complet;label", "Libellé;Vin"])
+def test_wines_are_not_named_after_their_colour(header):
+    parsed = table(f"{header};millesime;quantite", "Trévallon;rouge;2016;2", "Selosse;blanc effervescent;2012;1")
+    assert lots(parsed, "colour") == [("Trévallon", 2, "red"), ("Selosse", 1, "sparkling")]
+    assert parsed.questions == []
+
+
+def test_the_owner_chooses_the_name_if_we_only_find_colours():
+    assert [sheet.use for sheet in table("Quoi;label;quantite", "Trévallon;rouge;2").sheets] == ["unused"]
+
+
+def test_a_colour_can_be_part_of_a_name():
+    assert names(table("Label,Qty", "Cheval Blanc,1", "Red Shoulder,1")) == ["Cheval Blanc", "Red Shoulder"]
+    assert names(table("Producer,Wine,Qty", "Musar,Red,1", "Musar,White,1")) == ["Musar Red", "Musar White"]
+
+
+def test_an_export_of_cavus_vinifera_needs_no_question():
+    parsed = table(
+        "nomCru;subregion_label;area_label;label;millesime;quantite_courante;quantite_achat",
+        "Pibarnon;Provence;Bandol;rouge;2016;2;6",
+    )
+    assert (lots(parsed, "region"), parsed.questions) == ([("Pibarnon", 2, "Bandol, Provence")], [])
+
+
+def test_whole_quantities_with_an_exponent_are_read():
+    parsed = table("Wine;Qty", "Krug;1E+00", "Musar;1,20E+01", "Rayas;1.5E+00", "Salon;1E+99")
+    assert (lots(parsed), parsed.questions) == ([("Krug", 1), ("Musar", 12)], [])
+    assert [row.line for row in parsed.rejected] == [4, 5]
+
+
+def test_we_ask_about_a_quantity_whose_exponent_hides_a_digit():
+    parsed = table("Wine,Qty", "Krug,1E+00", "Musar,1E+01")
+    assert parsed.bottles == 11
+    assert "may have rounded quantities such as “1E+01”" in parsed.questions[0]
+
+
+def test_quantities_with_an_exponent_show_totals_like_any_other():
+    text = "Wine,Vintage,Qty,Cost,Price\nKrug,2008,2{0},400,200\nMusar,2012,6{0},180,30\n\nHall,,3{0},,\nShed,,5{0},,"
+    assert table(text.format("E+00")) == table(text.format(""))
+
+
+def test_a_dollar_sign_and_a_missing_currency_get_different_questions():
+    parsed = any_table("Wine,Qty,Paid", "Krug,1,$200", "Musar,1,30", currency="GBP")
+    assert parsed.questions == [
+        "We took prices with “$” to be in USD.",
+        "Some prices don’t name their currency. We assumed GBP.",
+    ]

@@ -69,6 +69,23 @@ ROWS_DIFFER = (
     " use that column as part of the name."
 )
 SHEET_WITHOUT_QUANTITY = "We left out the sheet “{sheet}”, because it has no column with the number of bottles."
+SHEET_REPEATS = (
+    "We left out the sheet {views}, because its rows are also in {sources}. If these are more bottles, include it"
+    " under “Change columns”."
+)
+SHEETS_REPEAT = (
+    "We left out the sheets {views}, because their rows are also in {sources}. If these are more bottles, include them"
+    " under “Change columns”."
+)
+SHEETS_OVERLAP = (
+    "Rows of {sheets} are also in another sheet, and we counted them as more bottles. If they are the same bottles,"
+    " delete these rows from your file, or leave out a sheet under “Change columns”."
+)
+QUANTITY_ROUNDED = (
+    "Your spreadsheet may have rounded quantities such as {cell}. To be sure, format them as plain numbers and upload"
+    " the file again."
+)
+CURRENCY_OF_SIGN = "We took prices with “{sign}” to be in {currency}."
 CURRENCY_ASSUMED = "Some prices don’t name their currency. We assumed {currency}."
 RATING_SCALE = "We took your ratings to be out of {scale}, and converted them to 100."
 RATING_IN_STARS = "We took your ratings to be out of five stars."

@@ -190,7 +190,7 @@ class DetailsReader:
         marks = (cells.parse_text(row_currency), self.columns[kind].currency)
         currency, is_certain = price_cells.find_currency(cell, *marks, default=self.formats.currency)
         if not (is_certain or self.formats.is_currency_chosen):
-            self.parsed.ask(labels.CURRENCY_ASSUMED.format(currency=currency))
+            self.parsed.ask(price_cells.ask_about_currency(currency, default=self.formats.currency))
         return amount, currency
 
     def add_market_value(self, details: BottleDetails, row: Cells, value: Price) -> BottleDetails:

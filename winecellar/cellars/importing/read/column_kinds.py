@@ -12,6 +12,7 @@ from pricing.text import is_text
 from winecellar.cellars.bottle_fields import PLAIN_FIELDS
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.importing.read import date_cells, words
+from winecellar.cellars.importing.read.quantity_cells import read_quantity
 
 OTHERS = "others"  # columns that we know to be of no use, such as other people's scores; shown as unused
 
@@ -44,7 +45,7 @@ def _reads(parse: Callable[[str], object]) -> Callable[[str], bool]:
     return fits
 
 
-_is_count = _reads(lambda cell: cells.parse_quantity(cell, max_quantity=1_799))  # more would be a year
+_is_count = _reads(lambda cell: read_quantity(cell, max_quantity=1_799))  # more would be a year
 _is_rating = _reads(cells.parse_rating)
 _is_window = _reads(cells.parse_window)
 _is_date = date_cells.is_date
@@ -71,9 +72,9 @@ WINE = (
         fits=is_text,
     ),
     replace(kinds.SWEETNESS, key="variant", label="Part of the name, if two wines have the same"),
-    replace(kinds.NAME, names=("wine", *kinds.NAME.names)).plus("label", "etichetta", "nom de la cuvee"),
+    replace(kinds.NAME, names=("wine", *kinds.NAME.names)).plus("nom cru", "label", "etichetta", "nom de la cuvee"),
     kinds.PRODUCER.plus(*kinds.BRAND.names),
-    kinds.APPELLATION.plus("subregion"),
+    kinds.APPELLATION.plus("subregion", "area label"),
     replace(kinds.GRAPES, words=_split("grape, varietal, rebsorte, cepage, vitign, druiv"), fits=is_text),
     kinds.VINTAGE,
     kinds.SIZE.plus("bottle"),
@@ -84,7 +85,7 @@ WINE = (
         several=True,
     ),
     kinds.COUNTRY,
-    kinds.REGION,
+    kinds.REGION.plus("subregion label"),
     _kind("locale", "Country and region", "locale"),
     kinds.GTIN,
 )
@@ -159,7 +160,8 @@ PURCHASE = (
         "bought",
         "Bottles bought",
         """bottles bought, bottles purchased, quantity bought, quantity purchased, qty bought, qty purchased, bought,
-        purchased, original quantity, achetees, quantite achetee, gekauft, acquistate, compradas, gekocht, kopta""",
+        purchased, original quantity, achetees, quantite achetee, quantite achat, gekauft, acquistate, compradas,
+        gekocht, kopta""",
         fits=_is_count,
     ),
     _kind(

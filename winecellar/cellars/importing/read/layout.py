@@ -13,7 +13,7 @@ from pricing.tables.sheets import Row, Sheet
 from pricing.text import is_text
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.importing.read import column_kinds, words
+from winecellar.cellars.importing.read import column_kinds, wine_names, words
 from winecellar.cellars.importing.read.programs import (
     TABLES_OF_NOTES,
     TABLES_WITHOUT_BOTTLES,
@@ -105,8 +105,10 @@ def find_layout(sheet: Sheet, cells: Sampled, file_name: str, choice: Mapping[st
     layout = CellarLayout(sheet.name, Use.UNUSED, columns, program, table, False, first_row, sheet.titles, ignored)
     if choice and len(choice["columns"]) == len(columns):
         return _apply_choice(layout, choice)
+    if not program.columns:
+        layout = _correct_name(layout, cells)
     if not (layout.has_header or layout.has_names):
-        layout = replace(layout, columns=_guess_name(cells, columns))
+        layout = replace(layout, columns=_guess_name(cells, layout.columns))
     return replace(layout, use=_guess_use(sheet, layout, file_name))
 
 
@@ -148,6 +150,22 @@ def _correct_kind(column: Column) -> Column:
     if not column.kind and normalize_name(column.name) in DESCRIPTIONS:
         return replace(column, kind="note")
     return column
+
+
+def _correct_name(layout: CellarLayout, sheet: Sampled) -> CellarLayout:
+    """Takes a “label” above “rouge” and “blanc” for the colour. If it was the name, another column replaces it."""
+    candidates = [column for column in layout.columns if (column.kind or column.resembles) == "name"]
+    colours = [column for column in candidates if most(sheet.values(column.place), wine_names.is_only_colour)]
+    names = [column for column in candidates if column not in colours]
+    if not names and "producer" in layout.kinds:  # “Musar” and “Red” make a name together
+        return layout
+
+    columns = list(layout.columns)
+    for column in colours:
+        columns[column.place] = replace(column, kind="colour")
+    if names and layout.find("name") in colours:
+        columns[names[0].place] = replace(names[0], kind="name")
+    return replace(layout, columns=columns)
 
 
 def _guess_name(sheet: Sampled, columns: list[Column]) -> list[Column]:

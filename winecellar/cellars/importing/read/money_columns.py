@@ -25,6 +25,7 @@ from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.importing.read import column_kinds, price_cells
 from winecellar.cellars.importing.read.date_cells import find_date
+from winecellar.cellars.importing.read.quantity_cells import without_exponent
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet, pick_typical
 
 PAID, MARKET = "paid", "market_value"
@@ -97,7 +98,7 @@ class _Chooser:
         self.questions: list[str] = []
         self.money = [self._read(column) for column in candidates]
         counted = [column for kind in ("bought", "quantity") for column in columns if column.kind == kind]
-        self.counts = [_parse_amounts(sheet.cells_of_wines(column.place)) for column in counted]
+        self.counts = [_parse_counts(sheet.cells_of_wines(column.place)) for column in counted]
         self.has_several_bottles = any(count and count > 1 for counts in self.counts for count in counts)
 
     def _read(self, column: Column) -> _Money:
@@ -238,6 +239,10 @@ def _read_basis(column: Column, topic: str) -> _Basis:
     if name.per == PER_BOTTLE or name.has_word(UNIT_WORDS) or is_market_price:
         return _Basis.BOTTLE
     return _Basis.NOT_STATED
+
+
+def _parse_counts(cells: list[str]) -> list[Decimal | None]:
+    return _parse_amounts([without_exponent(cell) for cell in cells])
 
 
 def _parse_amounts(cells: list[str]) -> list[Decimal | None]:

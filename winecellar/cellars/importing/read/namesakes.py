@@ -14,7 +14,7 @@ from pricing.tables.columns import Column, most
 from pricing.text import is_text
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.importing import labels
-from winecellar.cellars.importing.read import date_cells, wine_names
+from winecellar.cellars.importing.read import date_cells, wine_names, words
 from winecellar.cellars.importing.read.sheet_cells import KeptSheet
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
 
@@ -108,7 +108,7 @@ def ask_about_namesakes(sheet: KeptSheet, whole: WholeSheet, unused: Sequence[Co
         for index in indexes:
             wines[number, *additions.get(index, ())].append(index)
     for column in unused if wines else ():
-        if not _may_name_wines(whole.values(column.place)):
+        if not _may_name_wines(column.name, whole.values(column.place)):
             continue
         texts = whole.column(column.place)
         for first, *others in wines.values():
@@ -122,11 +122,14 @@ def ask_about_namesakes(sheet: KeptSheet, whole: WholeSheet, unused: Sequence[Co
                 break
 
 
-def _may_name_wines(values: Sequence[str]) -> bool:
+def _may_name_wines(header: str, values: Sequence[str]) -> bool:
     """Returns whether a column's values may tell wines apart.
 
     Dates, prices, links and the numbers of rows or orders do not: they differ between two purchases of one wine.
+    Check boxes do only under a header such as “Riserva” or “Magnum”.
     """
+    if most(values, words.is_yes_or_no):
+        return wine_names.describes_wine(header) or wine_names.find_size(header) is not None
     if most(values, lambda cell: is_text(cell) and len(cell) <= MAX_LABEL_LENGTH and not date_cells.is_date(cell)):
         return True
     row_numbers = {str(number) for number in range(len(values) + 1)}

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from pricing.tables.as_above import EmptyProducer
 from pricing.tables.decoding import ADVICE
+from pricing.tables.headers import normalize_name
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet, read_sheets
 from winecellar.cellars.importing import labels
@@ -23,9 +24,10 @@ from winecellar.cellars.importing.read.producers_above import ProducerCells
 from winecellar.cellars.importing.read.sheet_reader import CellarLimits
 from winecellar.cellars.importing.read.summaries import find_summaries
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
-from winecellar.cellars.importing.read.words import Use
+from winecellar.cellars.importing.read.words import Use, read_status
 
 MAX_INFLATION = 200  # of a compressed file or a workbook
+STATE_HEADERS = frozenset({"state", "etat", "stato", "estado"})  # a status, a place or a condition
 
 
 class CellarFile(NamedTuple):
@@ -78,6 +80,7 @@ def study_sheet(file: CellarFile, index: int, sheet: Sheet) -> tuple[CellarLayou
     layout = replace(layout, summary=frozenset(whole.rows[index].line for index in summaries.others))
     if layout.is_chosen:
         return layout, whole
+    layout = _ignore_other_state(layout, whole)
     columns, questions = choose_money_columns(layout.columns, whole, summaries.totals, layout.ignored)
     columns = adopt_variants(columns, whole, layout.ignored)
     if summaries.doubtful:
@@ -87,3 +90,14 @@ def study_sheet(file: CellarFile, index: int, sheet: Sheet) -> tuple[CellarLayou
         questions.append(labels.PRODUCER_ABOVE)
     has_producers_above = empty_producer is EmptyProducer.AS_ABOVE
     return replace(layout, columns=columns, questions=questions, has_producers_above=has_producers_above), whole
+
+
+def _ignore_other_state(layout: CellarLayout, whole: WholeSheet) -> CellarLayout:
+    """Leaves a column “State” unused if it has only cells such as “CA”, and none such as “drunk”."""
+    status = layout.find("status")
+    if status is None or normalize_name(status.name) not in STATE_HEADERS:
+        return layout
+    if any(map(read_status, set(whole.cells_of_wines(status.place)))):
+        return layout
+    columns = [replace(column, kind="") if column is status else column for column in layout.columns]
+    return replace(layout, columns=columns, ignored=layout.ignored | {status.place})

@@ -23,7 +23,7 @@ AmountParser = Callable[[str], Decimal | None]
 
 MAX_DIGITS = 20  # of a price that a spreadsheet has computed
 # What a sign means if neither the owner nor the file says more.
-USUAL_CURRENCIES = ("USD", "SEK", "JPY")
+USUAL_CURRENCIES = {"USD": "$", "SEK": "kr", "JPY": "¥"}
 _CLEAR = re.compile(r"[0-9]{1,15}(?:[.,][0-9]{1,2})?")  # in any language
 
 
@@ -60,6 +60,13 @@ def _choose_currency(marks: tuple[str, ...], default: str) -> tuple[str, bool]:
     if len(possible) == 1 or default in possible:
         return default if default in possible else min(possible), True
     return next((code for code in USUAL_CURRENCIES if code in possible), default), False
+
+
+def ask_about_currency(assumed: str, *, default: str) -> str:
+    """Returns the question about an uncertain currency. Only a sign makes us assume another than the default."""
+    if assumed == default:
+        return labels.CURRENCY_ASSUMED.format(currency=assumed)
+    return labels.CURRENCY_OF_SIGN.format(sign=USUAL_CURRENCIES[assumed], currency=assumed)
 
 
 def make_amount_parser(cells: Collection[str], decimal_sign: str) -> AmountParser:

@@ -6,10 +6,12 @@ from collections.abc import Iterator
 
 from pricing.tables.columns import Column, most
 from pricing.tables.kinds import is_count
+from winecellar.cellars.bottles.cells import quote
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.read import column_kinds
 from winecellar.cellars.importing.read.layout import COUNTING, CellarLayout
 from winecellar.cellars.importing.read.namesakes import ask_about_namesakes
+from winecellar.cellars.importing.read.quantity_cells import may_be_rounded
 from winecellar.cellars.importing.read.sheet_cells import KeptSheet
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
 
@@ -19,8 +21,10 @@ FITS = {kind.key: kind.fits or bool for kind in column_kinds.CHOICES}
 
 
 def list_questions(kept: KeptSheet, whole: WholeSheet) -> Iterator[str]:
-    """Yields the questions about a sheet's columns, unless the owner has chosen these."""
+    """Yields the questions about a sheet's quantities, and about its columns unless the owner has chosen these."""
     layout = kept.layout
+    if rounded := next(filter(may_be_rounded, kept.distinct(*COUNTING, "pack", "on_order", "consumed")), None):
+        yield labels.QUANTITY_ROUNDED.format(cell=quote(rounded))
     if layout.is_chosen:
         return
     if not layout.has_header:

@@ -13,6 +13,7 @@ from winecellar.cellars.importing.read.bottle_details import Formats
 from winecellar.cellars.importing.read.layout import COUNTING, CellarLayout
 from winecellar.cellars.importing.read.open_sheets import CellarFile, open_sheets, refusing, study_sheet
 from winecellar.cellars.importing.read.questions import list_questions
+from winecellar.cellars.importing.read.repeated_sheets import find_repeated_sheets
 from winecellar.cellars.importing.read.sheet_cells import KeptSheet
 from winecellar.cellars.importing.read.sheet_reader import CellarLimits, SheetReader
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
@@ -22,10 +23,11 @@ MAX_QUESTIONS = 10  # about one sheet
 
 
 class _OpenedSheet(NamedTuple):
-    """`cells` is None for a sheet that is not used."""
+    """`cells` and `whole` are None for a sheet that is not used."""
 
     layout: CellarLayout
     cells: KeptSheet | None
+    whole: WholeSheet | None
     questions: list[str]
 
 
@@ -34,13 +36,15 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
     parsed = ParsedFile()
     with refusing(file):
         sheets = [_keep(*study_sheet(file, index, sheet)) for index, sheet in enumerate(open_sheets(file, limits))]
+    sheets = _leave_out_uncounted(sheets, parsed)
+    sheets = _leave_out_views(sheets, parsed)
     if sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells) > limits.total:
         raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=limits.total))
-    for layout, (_, cells, questions) in zip(_choose_sheets([sheet.layout for sheet in sheets]), sheets, strict=True):
+    for layout, cells, _, questions in sheets:
         columns = _list_columns(layout)
         summary = CellarSheetSummary(layout.name, layout.use, columns, lacks_quantity=layout.lacks_quantity)
         parsed.sheets.append(summary)
-        if cells and layout.use is not Use.UNUSED:
+        if cells:
             before = parsed.bottles
             for question in questions:
                 parsed.ask(f"{layout.name}: {question}" if len(sheets) > 1 else question)
@@ -51,8 +55,6 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
             parsed.table = parsed.table or layout.table
             parsed.has_all |= "status" in layout.kinds
             parsed.has_whole_names |= bool(layout.program.marks)
-        elif cells:
-            parsed.ask(labels.SHEET_WITHOUT_QUANTITY.format(sheet=layout.name))
     is_empty = not (parsed.lots or parsed.consumed or parsed.notes or parsed.wishes or parsed.rejected)
     if is_empty and any(sheet.layout.has_scans for sheet in sheets):
         raise UnreadableCellarFileError(labels.VIVINO_SCANS)
@@ -71,15 +73,28 @@ def _list_columns(layout: CellarLayout) -> list[tuple[str, str]]:
 
 def _keep(layout: CellarLayout, whole: WholeSheet | None) -> _OpenedSheet:
     if whole is None or layout.use is Use.UNUSED:
-        return _OpenedSheet(layout, None, [])
+        return _as_unused(layout)
     cells = KeptSheet(layout, whole)
-    return _OpenedSheet(layout, cells, list(islice(list_questions(cells, whole), MAX_QUESTIONS)))
+    return _OpenedSheet(layout, cells, whole, list(islice(list_questions(cells, whole), MAX_QUESTIONS)))
 
 
-def _choose_sheets(layouts: list[CellarLayout]) -> list[CellarLayout]:
+def _as_unused(layout: CellarLayout) -> _OpenedSheet:
+    return _OpenedSheet(replace(layout, use=Use.UNUSED), None, None, [])
+
+
+def _leave_out_uncounted(sheets: list[_OpenedSheet], parsed: ParsedFile) -> list[_OpenedSheet]:
     """Leaves out sheets without quantities beside one that has them: they are tasting notes or lists to choose from."""
-    stock = [each for each in layouts if each.use is Use.CELLAR]
+    stock = [sheet.layout for sheet in sheets if sheet.layout.use is Use.CELLAR]
     others = [each for each in stock if COUNTING.isdisjoint(each.kinds) and not each.is_chosen]
     if len(others) == len(stock):
-        return layouts
-    return [replace(each, use=Use.UNUSED) if each in others else each for each in layouts]
+        return sheets
+    for layout in others:
+        parsed.ask(labels.SHEET_WITHOUT_QUANTITY.format(sheet=layout.name))
+    return [_as_unused(sheet.layout) if sheet.layout in others else sheet for sheet in sheets]
+
+
+def _leave_out_views(sheets: list[_OpenedSheet], parsed: ParsedFile) -> list[_OpenedSheet]:
+    """Leaves out sheets that only repeat rows of others. Their question comes first, since a preview shows few."""
+    repeated = find_repeated_sheets([(sheet.cells, sheet.whole) for sheet in sheets if sheet.cells and sheet.whole])
+    parsed.questions = [*repeated.list_questions(), *parsed.questions]
+    return [_as_unused(sheet.layout) if sheet.layout.name in repeated.views else sheet for sheet in sheets]

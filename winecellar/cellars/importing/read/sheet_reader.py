@@ -37,10 +37,9 @@ from winecellar.cellars.importing.read.bottle_details import (
 from winecellar.cellars.importing.read.layout import COUNTING
 from winecellar.cellars.importing.read.note_rows import NoteReader
 from winecellar.cellars.importing.read.price_cells import NO_PRICE, Price
+from winecellar.cellars.importing.read.quantity_cells import read_quantity
 from winecellar.cellars.importing.read.sheet_cells import Cells, KeptRow, KeptSheet
 from winecellar.cellars.importing.read.words import Use
-
-BOTTLE_STATES = {"1": Use.CELLAR, "-1": Use.ORDERED, "0": Use.CONSUMED}  # CellarTracker's
 
 
 class CellarLimits(NamedTuple):
@@ -83,7 +82,7 @@ class SheetReader:
         self.priced_packs = {column.kind: _find_priced_pack(column.name) for column in sheet.used}
         self.additions = namesakes.find_additions(sheet, namesakes.find_namesakes(sheet))
         self.section = _Section(self.layout.use)
-        self.count = cache(partial(cells.parse_quantity, max_quantity=limits.per_row))
+        self.count = cache(partial(read_quantity, max_quantity=limits.per_row))
         self.room = limits.total - sum(lot.quantity + lot.on_order for lot in parsed.lots)
         self.numbers: Counter[str] = Counter()
         self.exported: dict[str, Lot] = {}  # by key
@@ -167,7 +166,7 @@ class SheetReader:
 
     def _find_use(self, row: Cells) -> Use:
         if row.status:
-            if use := BOTTLE_STATES.get(row.status.removesuffix(".0")) or words.find_use(row.status):
+            if use := words.read_status(row.status):
                 return use
             self.fields.leave_out("status", labels.UNKNOWN_STATUS.format(cell=cells.quote(row.status)))
         if row.location.lower() == PENDING_LOCATION or (row.delivered and fold(row.delivered) in words.NO):

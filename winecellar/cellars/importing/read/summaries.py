@@ -16,6 +16,7 @@ from typing import NamedTuple
 from pricing.tables.columns import Column, is_known_name
 from pricing.tables.kinds import QUANTITY, is_colour
 from winecellar.cellars.importing.read import wine_names, words
+from winecellar.cellars.importing.read.quantity_cells import without_exponent
 from winecellar.cellars.importing.read.whole_sheet import RowOutline, WholeSheet
 
 GROUPING = ("colour", "country", "region", "appellation", "grapes", "location", "bin", "store", "size", "status")
@@ -65,7 +66,7 @@ class _Table:
 
     def __init__(self, sheet: WholeSheet, columns: Sequence[Column]) -> None:
         self.sheet, self.columns, self.rows = sheet, columns, sheet.rows
-        self.quantities = self._cells("quantity", "bought")
+        self.quantities = list(map(without_exponent, self._cells("quantity", "bought")))
         self.names = self._cells("name", "producer", "cuvee", "appellation")
         vintages = self._cells("vintage")
         self.roles = list(map(self._find_role, self.rows, self.names, vintages, self.quantities))

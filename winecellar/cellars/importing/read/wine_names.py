@@ -24,6 +24,7 @@ _GENERIC = {
     WordKind.WINE,
     WordKind.PARTICLE,
 }
+_OF_COLOUR = {WordKind.COLOUR, WordKind.STYLE, WordKind.SWEETNESS, WordKind.WINE}
 _DESCRIBING = _GENERIC | {WordKind.TIER, WordKind.SWEETNESS, WordKind.CLASS, WordKind.OPTIONAL}
 
 
@@ -68,5 +69,14 @@ def is_generic(text: str) -> bool:
 
 def describes_wine(text: str) -> bool:
     """Returns whether a text has only words that say which of a producer's wines it is: “Spätlese trocken”."""
+    return _has_only(_DESCRIBING, text)
+
+
+def is_only_colour(text: str) -> bool:
+    """Returns whether a text is like “Red” or “vin blanc moelleux”, and not like “Cheval Blanc”."""
+    return _has_only(_OF_COLOUR, text)
+
+
+def _has_only(allowed: set[WordKind], text: str) -> bool:
     kinds = [term and term.kind for *_, term in find_terms(spell_words(text[:100]))]
-    return bool(kinds) and _DESCRIBING.issuperset(kinds)
+    return bool(kinds) and allowed.issuperset(kinds)

@@ -33,6 +33,7 @@ _USES = {
         |kelder|voorraad|kallare|kjeller""",
 }
 _USE_PATTERNS = {use: re.compile(rf"\b(?:{pattern})\b", re.VERBOSE) for use, pattern in _USES.items()}
+_BOTTLE_STATES = {"1": Use.CELLAR, "-1": Use.ORDERED, "0": Use.CONSUMED}  # CellarTracker's
 _NOT = re.compile(r"\b(?:not|non|pas|nicht|niet|ikke|inte|to be)\b")
 _TOTAL = re.compile(
     r"""(?:(?:sub|sous|grand|zwischen|gesamt)\ ?)?
@@ -79,6 +80,10 @@ def find_use(text: str) -> Use | None:
     if Use.WISHES in found:
         return Use.WISHES
     return found.pop() if len(found) == 1 and not _NOT.search(plain) else None
+
+
+def read_status(cell: str) -> Use | None:
+    return _BOTTLE_STATES.get(cell.removesuffix(".0")) or find_use(cell)
 
 
 def is_total(text: str) -> bool:
