@@ -385,3 +385,7 @@ def test_a_dollar_sign_and_a_missing_currency_get_different_questions():
         "We took prices with “$” to be in USD.",
         "Some prices don’t name their currency. We assumed GBP.",
     ]
+
+
+def test_the_quantities_of_cavus_vinifera_are_found_despite_an_unreadable_one():
+    assert lots(table("nomCru;quantite_courante", "Pibarnon;2", "Trévallon;?")) == [("Pibarnon", 2)]

@@ -61,7 +61,7 @@ OF_THE_MARKET = _split("market, markt, mercato, mercado, current, actuel, aktuel
 _REMAINING = _split(
     """remaining, bottles remaining, bottles left, left, qty left, qty remaining, in cellar, restant, restantes, reste,
     bouteilles restantes, restbestand, ubrig, rimaste, rimanenti, quedan, resterend, kvar, igjen, tilbage, jaljella,
-    user cellar count, cellar count, in stock"""
+    user cellar count, cellar count, in stock, quantite courante"""
 )
 _IN_STOCK = tuple(name for name in kinds.STOCK.names if name not in kinds.QUANTITY.names)
 
