@@ -47,7 +47,7 @@ def test_a_view_is_left_out_before_or_after_its_source(workbook, view):
 def test_the_first_of_equal_sheets_stays(workbook):
     parsed = workbook(Main=MAIN, Copy=MAIN, Backup=MAIN)
     assert [sheet.bottles for sheet in parsed.sheets] == [7, 0, 0]
-    assert "the sheets “Copy”, “Backup”" in parsed.questions[0]
+    assert "the sheets “Copy” and “Backup”" in parsed.questions[0]
 
 
 def test_a_view_of_several_sheets_is_left_out(workbook):

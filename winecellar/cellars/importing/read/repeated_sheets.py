@@ -140,4 +140,5 @@ def _normalize(key: str, cells: Collection[str]) -> list[str]:
 
 
 def _quote_all(names: Iterable[str]) -> str:
-    return ", ".join(map(quote, names))
+    *others, last = map(quote, names)
+    return f"{', '.join(others)} and {last}" if others else last
