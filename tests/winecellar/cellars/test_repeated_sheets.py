@@ -96,3 +96,23 @@ def test_the_owner_can_include_a_sheet_that_was_left_out(alice):
     page = post(alice, f"/cellar/imports/{Import.objects.get().pk}/columns?sheet=1", **chosen)
     assert "Is this right?" not in page.words
     assert "Import 8 bottles" in page.words
+
+
+@pytest.mark.parametrize(
+    "diary",
+    [
+        ["Wine,Vintage,Date drunk", "Krug,2008,2025-01-20"],
+        ["Wine,Vintage,Date tasted", "Krug,2008,2025-01-20"],
+        ["Wine,Vintage,Status", "Krug,2008,drunk"],
+        ["Wine,Vintage", "Musar,2012", "Drunk,", "Krug,2008"],
+    ],
+)
+def test_a_drunk_bottle_does_not_repeat_one_in_the_cellar(workbook, diary):
+    parsed = workbook(Main=["Wine,Vintage", "Krug,2008"], Log=diary)
+    assert (parsed.sheets[0].bottles, parsed.questions) == (1, [])
+
+
+def test_a_row_without_a_status_has_that_of_its_sheet(workbook):
+    main = ["Wine,Qty,Status", "Krug,1,", "Musar,2,ordered"]
+    parsed = workbook(Main=main, Ordered=main[:2], Pending=["Wine,Qty", "Musar,2"])
+    assert [sheet.use for sheet in parsed.sheets] == ["cellar", "ordered", "unused"]

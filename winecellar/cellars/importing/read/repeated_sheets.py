@@ -83,6 +83,7 @@ class _ComparedSheet:
         self.columns = {
             key: _normalize(key, list(compress(cells, are_wines))) for key, cells in _list_columns(kept, whole)
         }
+        self.columns["use"] = list(compress(_list_uses(kept), are_wines))
         self.group_rows = lru_cache(maxsize=1)(self._group_rows)  # most sheets of a workbook have the same columns
 
     def find_repeats(self, others: Iterable[_ComparedSheet]) -> dict[_ComparedSheet, list[int]]:
@@ -90,8 +91,7 @@ class _ComparedSheet:
         repeats: defaultdict[_ComparedSheet, list[int]] = defaultdict(list)
         for other in others:
             shared = tuple(sorted(self.columns.keys() & other.columns.keys()))
-            has_same_use = self.layout.use is other.layout.use or "status" in shared
-            if NAMING.isdisjoint(shared) or not has_same_use:
+            if NAMING.isdisjoint(shared):
                 continue
 
             own_rows = self.group_rows(shared)
@@ -120,6 +120,22 @@ def _is_wine(row: KeptRow, cells: Cells) -> bool:
     if row.heading:
         return not wine_names.is_generic(row.heading)
     return words.is_plain_vintage(cells.vintage) or not words.is_total(row.first)
+
+
+def _list_uses(kept: KeptSheet) -> Iterator[Use]:
+    """Yields for each row whether it is in the cellar, on order or drunk: by its cells, its heading or its sheet."""
+    is_counted = not COUNTING.isdisjoint(kept.layout.kinds)
+    of_section = kept.layout.use
+    for row, cells in kept:
+        if row.heading:
+            of_section = words.find_use(row.heading) or of_section
+
+        if cells.status and (stated := words.read_status(cells.status)):
+            yield stated
+        elif (cells.consumed_on or cells.tasted_on) and not is_counted:
+            yield Use.CONSUMED
+        else:
+            yield of_section
 
 
 def _list_columns(kept: KeptSheet, whole: WholeSheet) -> Iterator[tuple[str, list[str]]]:
