@@ -116,3 +116,24 @@ def test_a_row_without_a_status_has_that_of_its_sheet(workbook):
     main = ["Wine,Qty,Status", "Krug,1,", "Musar,2,ordered"]
     parsed = workbook(Main=main, Ordered=main[:2], Pending=["Wine,Qty", "Musar,2"])
     assert [sheet.use for sheet in parsed.sheets] == ["cellar", "ordered", "unused"]
+
+
+@pytest.mark.parametrize(
+    ("header", "one", "other"),
+    [("Locker", "12", "14"), ("Box", "A1", "B2"), ("Notes", "mine", "Dad’s"), ("Bought", "May 2020", "Oct 2020")],
+)
+def test_a_sheet_that_differs_in_any_column_counts_and_we_ask(workbook, header, one, other):
+    main = [f"Wine,Qty,{header}", f"Musar,2,{one}", f"Rayas,4,{one}"]
+    parsed = workbook(Main=main, Other=[main[0], f"Musar,2,{other}"], View=main[:2])
+    assert [sheet.bottles for sheet in parsed.sheets] == [6, 2, 0]
+    assert parsed.questions[1].startswith("Rows of “Other” are also in another sheet")
+
+
+def test_a_view_may_number_its_rows_anew(workbook):
+    assert workbook(Main=["Line,Wine,Qty", "1,Musar,2", "2,Rayas,4"], View=["Line,Wine,Qty", "1,Rayas,4"]).bottles == 6
+
+
+@pytest.mark.parametrize(("header", "cell"), [("Paid", "30"), ("Date bought", "2025-01-20"), ("On order", "6")])
+def test_a_purchase_counts_beside_a_sheet_without_such_details(workbook, header, cell):
+    parsed = workbook(Main=["Wine,Qty", "Musar,2", "Rayas,4"], New=[f"Wine,Qty,{header}", f"Musar,2,{cell}"])
+    assert parsed.bottles == 8

@@ -9,7 +9,7 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from itertools import compress
 
 from pricing.tables.columns import most
@@ -22,14 +22,16 @@ from winecellar.cellars.importing.read.sheet_cells import Cells, KeptRow, KeptSh
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
 from winecellar.cellars.importing.read.words import Use
 
+PRICE_KINDS = {"paid", "paid_total"}
 # Only their numbers count: a view may lack a price's currency, and Google's QUERY empties “NV” or “???” among numbers.
-NUMERIC_KINDS = COUNTING | {"vintage", "pack", "on_order", "paid", "paid_total", "purchased_on", "consumed_on"}
+NUMERIC_KINDS = COUNTING | PRICE_KINDS | {"vintage", "pack", "on_order", "purchased_on", "consumed_on"}
 # A sheet that has one of these may list other bottles than a sheet without it.
-DECISIVE_KINDS = NAMING | COUNTING | {"vintage", "size", "location", "bin"}
+DECISIVE_KINDS = NAMING | COUNTING | {"vintage", "size", "location", "bin", "on_order", "paid", "purchased_on"}
 ID_KINDS = {"keys", "bottle_number", "purchase_number"}
 COMPARED_KINDS = NUMERIC_KINDS | DECISIVE_KINDS | ID_KINDS | {"colour", "variant", "grapes", "store", "status"}
 USES_WITH_BOTTLES = (Use.CELLAR, Use.ORDERED, Use.CONSUMED)
 _NUMBER = re.compile(r"[0-9]+")
+_WORD = re.compile(r"\w+")
 
 
 @dataclass
@@ -62,7 +64,7 @@ def find_repeated_sheets(sheets: Sequence[tuple[KeptSheet, WholeSheet]]) -> Repe
         repeats = {} if sheet.layout.is_chosen else sheet.find_repeats(imported)
         sources = [source for source in repeats if not sheet.says_more_than(source)]
         repeated_rows = set[int]().union(*(repeats[source] for source in sources))
-        if sources and len(repeated_rows) == sheet.row_count:
+        if sources and len(repeated_rows) == sheet.row_count and not sheet.has_cells_beyond(sources):
             found.views.append(sheet.layout.name)
             found.sources.update(source.layout.name for source in sources)
             continue
@@ -79,6 +81,8 @@ class _ComparedSheet:
     def __init__(self, kept: KeptSheet, whole: WholeSheet) -> None:
         self.layout = kept.layout
         are_wines = [_is_wine(row, cells) for row, cells in kept]
+        self.whole = whole
+        self.are_wines = are_wines
         self.row_count = sum(are_wines)
         self.columns = {
             key: _normalize(key, list(compress(cells, are_wines))) for key, cells in _list_columns(kept, whole)
@@ -104,6 +108,24 @@ class _ComparedSheet:
     def says_more_than(self, other: _ComparedSheet) -> bool:
         """Returns whether only this sheet has a detail such as the location."""
         return any(any(self.columns.get(kind, ())) for kind in DECISIVE_KINDS.difference(other.columns))
+
+    def has_cells_beyond(self, sources: Sequence[_ComparedSheet]) -> bool:
+        """Returns whether a column has a cell that the sources lack under the same header, such as another locker."""
+        for header, cells in self.cells_by_header.items():
+            in_sources = [source.cells_by_header[header] for source in sources if header in source.cells_by_header]
+            if in_sources and any(cells.difference(*in_sources)):
+                return True
+        return False
+
+    @cached_property
+    def cells_by_header(self) -> dict[str, set[str]]:
+        """Returns the different cells of each column but the prices, as their words and numbers."""
+        found = {}
+        for column in self.layout.columns:
+            if column.name and column.kind not in PRICE_KINDS:
+                cells = set(compress(self.whole.column(column.place), self.are_wines))
+                found[column.name.casefold()] = {" ".join(_WORD.findall(cell.casefold())) for cell in cells}
+        return found
 
     def _group_rows(self, keys: tuple[str, ...]) -> dict[tuple[str, ...], list[int]]:
         """Returns the indexes of the rows by their cells in these columns."""
