@@ -16,7 +16,7 @@ from tests.helpers import soak
 from tests.helpers.cast import described, wine
 from tests.helpers.cellars.cast import SLOT, bottle, cellar
 from tests.helpers.cellars.exports import BOTTLES, INVENTORY, LIST, inventory, tabs
-from tests.helpers.tables.workbooks import xlsx
+from tests.helpers.tables.workbooks import ods, xlsx
 from winecellar.cellars.bottles import services
 from winecellar.cellars.importing import own_format
 from winecellar.cellars.importing.apply.services import apply_import
@@ -507,3 +507,14 @@ def test_other_line_breaks_do_not_repeat_the_note_of_a_drunk_bottle():
     for text in (TWO_LINES, "Cedar. Keep."):
         bring(as_csv([["Wine", "Date drunk", "Tasting note"], ["Krug", "2025-12-31", text]]))
     assert Consumption.objects.get().note == TWO_LINES
+
+
+AT_HOME = [["Wine", "Qty"], ["Musar", 6], ["Rayas", 3]]
+SECOND_SHEET_INCLUDED = {"1": {"use": "cellar", "columns": ["name", "quantity"]}}
+
+
+@pytest.mark.slow
+def test_we_do_not_suggest_removing_the_bottles_of_a_repeated_sheet():
+    bring(ods({"Home": AT_HOME, "Depot": AT_HOME[:2]}), sheets=SECOND_SHEET_INCLUDED)
+    bring(ods({"Home": [*AT_HOME[:2], ["Rayas", 2]], "Depot": AT_HOME[:2]}))
+    assert held() == [("Musar", 12), ("Rayas", 2)]

@@ -104,6 +104,7 @@ DOUBTS = {
     "other list": "These bottles may belong to another list.",
     "other member": "Someone else added these bottles.",
     "rejected rows": "They may be in a row with an error.",
+    "repeated sheet": "They may be in a sheet that we left out.",
     "less exact": "The file may have an average price.",
 }
 CHOOSE_NAME_COLUMN = "Choose the column with the wine or its producer."

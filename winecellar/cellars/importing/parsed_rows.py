@@ -116,7 +116,8 @@ class ParsedFile:
     `fields` are those of BottleDetails that it has columns for, and `key_prefix` is that of its bottles' numbers, if it
     has any. `finished` are wines without bottles, and `undated` counts consumed bottles that cannot be in the diary.
     `has_all` is true if it has consumed bottles beside those in the cellar. `skipped` are the lines of headings and
-    totals. `questions` say where we had to guess. It `has_whole_names` if a known program wrote it.
+    totals. `questions` say where we had to guess. It `has_whole_names` if a known program wrote it. `repeated` are
+    the bottles of sheets that we left out since they repeat others.
     """
 
     table: str = ""
@@ -127,6 +128,7 @@ class ParsedFile:
     consumed: list[Consumed] = field(default_factory=list)
     notes: list[FileNote] = field(default_factory=list)
     finished: list[BottleDetails] = field(default_factory=list)
+    repeated: list[BottleDetails] = field(default_factory=list)
     wishes: list[BottleDetails] = field(default_factory=list)  # `paid` is the price for the alert
     undated: int = 0
     has_all: bool = False

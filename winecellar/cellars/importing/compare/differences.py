@@ -60,6 +60,7 @@ class Doubt(StrEnum):
     OTHER_LIST = "other list"
     OTHER_MEMBER = "other member"
     REJECTED_ROWS = "rejected rows"
+    REPEATED_SHEET = "repeated sheet"
     LESS_EXACT = "less exact"
 
 
@@ -136,6 +137,7 @@ def compare_file(
         _compare_consumed(parsed, changes, held, rows, diary)
     is_export = any(lot.is_exported for lot in parsed.lots)
     has_orders = any(lot.on_order for lot in parsed.lots)
+    repeated_wines = set(map(name_of, parsed.repeated))
     is_stock = bool(in_file and (parsed.bottles or parsed.finished or parsed.has_all)) and not is_additional
     for row in held:
         doubt = None if row.imported_by in versions else Doubt.OTHER_LIST
@@ -150,6 +152,8 @@ def compare_file(
             continue
         if parsed.rejected:
             doubt = Doubt.REJECTED_ROWS
+        elif repeated_wines and name_of(row.listed_as) in repeated_wines:
+            doubt = Doubt.REPEATED_SHEET
         elif is_export or (row.unpaired[Whereabouts.ORDERED] and not has_orders):
             doubt = Doubt.OTHER_LIST
         changes.differences += _find_missing(row, doubt, is_export=is_export)

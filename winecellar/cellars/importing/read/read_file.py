@@ -37,7 +37,7 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
     with refusing(file):
         sheets = [_keep(*study_sheet(file, index, sheet)) for index, sheet in enumerate(open_sheets(file, limits))]
     sheets = _leave_out_uncounted(sheets, parsed)
-    sheets = _leave_out_views(sheets, parsed)
+    sheets = _leave_out_views(sheets, parsed, formats, limits)
     if sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells) > limits.total:
         raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=limits.total))
     for layout, cells, _, questions in sheets:
@@ -93,8 +93,17 @@ def _leave_out_uncounted(sheets: list[_OpenedSheet], parsed: ParsedFile) -> list
     return [_as_unused(sheet.layout) if sheet.layout in others else sheet for sheet in sheets]
 
 
-def _leave_out_views(sheets: list[_OpenedSheet], parsed: ParsedFile) -> list[_OpenedSheet]:
+def _leave_out_views(
+    sheets: list[_OpenedSheet], parsed: ParsedFile, formats: Formats, limits: CellarLimits
+) -> list[_OpenedSheet]:
     """Leaves out sheets that only repeat rows of others. Their question comes first, since a preview shows few."""
     repeated = find_repeated_sheets([(sheet.cells, sheet.whole) for sheet in sheets if sheet.cells and sheet.whole])
     parsed.questions = [*repeated.list_questions(), *parsed.questions]
+
+    for sheet in sheets:
+        if sheet.cells and sheet.layout.name in repeated.views:
+            view = ParsedFile()
+            SheetReader(sheet.cells, view, formats, limits).read()
+            parsed.repeated += [lot.details for lot in view.lots]
+
     return [_as_unused(sheet.layout) if sheet.layout.name in repeated.views else sheet for sheet in sheets]
