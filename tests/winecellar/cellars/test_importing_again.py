@@ -518,3 +518,14 @@ def test_we_do_not_suggest_removing_the_bottles_of_a_repeated_sheet():
     bring(ods({"Home": AT_HOME, "Depot": AT_HOME[:2]}), sheets=SECOND_SHEET_INCLUDED)
     bring(ods({"Home": [*AT_HOME[:2], ["Rayas", 2]], "Depot": AT_HOME[:2]}))
     assert held() == [("Musar", 12), ("Rayas", 2)]
+
+
+@pytest.mark.slow
+def test_a_preview_that_has_counted_a_repeated_sheet_imports_it():
+    preview = look(ods({"Home": AT_HOME, "Depot": AT_HOME[:2]}), sheets=SECOND_SHEET_INCLUDED)
+    preview.choices["sheets"] = {}  # 0.9.0 counted it unasked
+    preview.save(update_fields=["choices"])
+
+    confirm(preview)
+
+    assert held() == [("Musar", 12), ("Rayas", 3)]

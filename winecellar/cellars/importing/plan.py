@@ -85,7 +85,9 @@ def cellar_limits() -> CellarLimits:
 
 def file_of(import_: Import) -> CellarFile:
     assert import_.content is not None, "a preview has its file"
-    return CellarFile(bytes(import_.content), import_.file_name, import_.encoding, ImportOptions.of(import_).sheets)
+    chosen = ImportOptions.of(import_).sheets
+    previewed = frozenset(sheet["name"] for sheet in import_.report.get("sheets", ()) if sheet["is_used"])
+    return CellarFile(bytes(import_.content), import_.file_name, import_.encoding, chosen, previewed)
 
 
 def make_plan(

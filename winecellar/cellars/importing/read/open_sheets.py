@@ -31,12 +31,16 @@ STATE_HEADERS = frozenset({"state", "etat", "stato", "estado"})  # a status, a p
 
 
 class CellarFile(NamedTuple):
-    """An upload. `sheets` are the owner's choices by the sheet's index, as `find_layout` takes them."""
+    """An upload. `sheets` are the owner's choices by the sheet's index, as `find_layout` takes them.
+
+    `previewed_sheets` are the names of the sheets that its preview, if it has one, has promised to import.
+    """
 
     content: bytes
     name: str = ""
     encoding: str = ""
     sheets: Mapping[str, Mapping[str, Any]] = {}
+    previewed_sheets: frozenset[str] = frozenset()
 
 
 def open_sheets(file: CellarFile, limits: CellarLimits) -> Iterator[Sheet]:

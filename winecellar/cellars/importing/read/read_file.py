@@ -37,7 +37,7 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
     with refusing(file):
         sheets = [_keep(*study_sheet(file, index, sheet)) for index, sheet in enumerate(open_sheets(file, limits))]
     sheets = _leave_out_uncounted(sheets, parsed)
-    sheets = _leave_out_views(sheets, parsed, formats, limits)
+    sheets = _leave_out_views(file, sheets, parsed, formats, limits)
     if sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells) > limits.total:
         raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=limits.total))
     for layout, cells, _, questions in sheets:
@@ -94,10 +94,11 @@ def _leave_out_uncounted(sheets: list[_OpenedSheet], parsed: ParsedFile) -> list
 
 
 def _leave_out_views(
-    sheets: list[_OpenedSheet], parsed: ParsedFile, formats: Formats, limits: CellarLimits
+    file: CellarFile, sheets: list[_OpenedSheet], parsed: ParsedFile, formats: Formats, limits: CellarLimits
 ) -> list[_OpenedSheet]:
     """Leaves out sheets that only repeat rows of others. Their question comes first, since a preview shows few."""
-    repeated = find_repeated_sheets([(sheet.cells, sheet.whole) for sheet in sheets if sheet.cells and sheet.whole])
+    used = [(sheet.cells, sheet.whole) for sheet in sheets if sheet.cells and sheet.whole]
+    repeated = find_repeated_sheets(used, keep=file.previewed_sheets)
     parsed.questions = [*repeated.list_questions(), *parsed.questions]
 
     for sheet in sheets:

@@ -50,8 +50,8 @@ class RepeatedSheets:
             yield labels.SHEETS_OVERLAP.format(sheets=_quote_all(self.overlapping))
 
 
-def find_repeated_sheets(sheets: Sequence[tuple[KeptSheet, WholeSheet]]) -> RepeatedSheets:
-    """Compares each sheet with the larger ones, unless the owner has chosen what it is."""
+def find_repeated_sheets(sheets: Sequence[tuple[KeptSheet, WholeSheet]], *, keep: Collection[str]) -> RepeatedSheets:
+    """Compares each sheet with the larger ones, unless the owner has chosen what it is. None in `keep` is a view."""
     found = RepeatedSheets()
     with_bottles = [(kept, whole) for kept, whole in sheets if kept.layout.use in USES_WITH_BOTTLES]
     if len(with_bottles) < 2:
@@ -64,7 +64,8 @@ def find_repeated_sheets(sheets: Sequence[tuple[KeptSheet, WholeSheet]]) -> Repe
         repeats = {} if sheet.layout.is_chosen else sheet.find_repeats(imported)
         sources = [source for source in repeats if not sheet.says_more_than(source)]
         repeated_rows = set[int]().union(*(repeats[source] for source in sources))
-        if sources and len(repeated_rows) == sheet.row_count and not sheet.has_cells_beyond(sources):
+        is_view = sources and len(repeated_rows) == sheet.row_count and not sheet.has_cells_beyond(sources)
+        if is_view and sheet.layout.name not in keep:
             found.views.append(sheet.layout.name)
             found.sources.update(source.layout.name for source in sources)
             continue
