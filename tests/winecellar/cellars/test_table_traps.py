@@ -389,3 +389,12 @@ def test_a_dollar_sign_and_a_missing_currency_get_different_questions():
 
 def test_the_quantities_of_cavus_vinifera_are_found_despite_an_unreadable_one():
     assert lots(table("nomCru;quantite_courante", "Pibarnon;2", "Trévallon;?")) == [("Pibarnon", 2)]
+
+
+def test_a_colour_stays_in_the_name_beside_a_producer_or_a_cuvee():
+    assert names(table("Producer,Wine,Label,Qty", "Musar,Red,torn,1")) == ["Musar Red"]
+    assert names(table("Cuvée,Vin,Qty", "Tradition,Blanc,1")) == ["Blanc Tradition"]
+
+
+def test_the_colour_of_a_label_does_not_replace_that_of_the_wine():
+    assert lots(table("Wine,Label,Colour,Qty", "Musar,white,red,1"), "colour") == [("Musar", 1, "red")]

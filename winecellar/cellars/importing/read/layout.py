@@ -157,13 +157,14 @@ def _correct_name(layout: CellarLayout, sheet: Sampled) -> CellarLayout:
     candidates = [column for column in layout.columns if (column.kind or column.resembles) == "name"]
     colours = [column for column in candidates if most(sheet.values(column.place), wine_names.is_only_colour)]
     names = [column for column in candidates if column not in colours]
-    if not names and "producer" in layout.kinds:  # “Musar” and “Red” make a name together
+    is_name_a_colour = layout.find("name") in colours
+    if is_name_a_colour and layout.kinds & {"producer", "cuvee"}:  # “Musar” and “Red” make a name together
         return layout
 
     columns = list(layout.columns)
     for column in colours:
-        columns[column.place] = replace(column, kind="colour")
-    if names and layout.find("name") in colours:
+        columns[column.place] = replace(column, kind="" if "colour" in layout.kinds else "colour")
+    if names and is_name_a_colour:
         columns[names[0].place] = replace(names[0], kind="name")
     return replace(layout, columns=columns)
 
