@@ -28,6 +28,7 @@ from pricing.tables.workbooks.process import MARK
 BASE_MEMORY, MEMORY_PER_ROW = 160_000_000, 1_500
 BASE_SECONDS, ROWS_PER_SECOND = 10, 200
 BYTES_PER_SECOND = 200_000  # unpacked, since empty cells with a format take time too
+MAX_SECONDS_FOR_BYTES = 40  # a web request may be waiting, in a transaction that may idle for a minute
 ROWS_OF_XLS = 65_536  # of one sheet
 
 
@@ -91,10 +92,11 @@ def _open(file: BinaryIO, limits: FileLimits) -> Iterable[SheetCells]:
 
 
 def _cap(*, rows: int, unpacked: int) -> None:
+    seconds_for_bytes = min(unpacked // BYTES_PER_SECOND, MAX_SECONDS_FOR_BYTES)
     caps = {
         resource.RLIMIT_CORE: 0,
         resource.RLIMIT_AS: BASE_MEMORY + rows * MEMORY_PER_ROW,
-        resource.RLIMIT_CPU: BASE_SECONDS + max(rows // ROWS_PER_SECOND, unpacked // BYTES_PER_SECOND),
+        resource.RLIMIT_CPU: BASE_SECONDS + max(rows // ROWS_PER_SECOND, seconds_for_bytes),
     }
     for name, cap in caps.items():
         with suppress(ValueError, OSError):  # a lower cap exists, or macOS has none for memory

@@ -3,6 +3,7 @@
 import io
 import resource
 import subprocess
+import zipfile
 from contextlib import nullcontext
 from unittest.mock import Mock
 
@@ -58,3 +59,15 @@ def test_a_workbook_is_refused_at_whichever_byte_its_reader_is_killed(monkeypatc
         monkeypatch.setattr(subprocess, "Popen", Mock(return_value=nullcontext(child)))
         with pytest.raises(UnreadableFileError, match="too many formats"):
             read_prices(workbook, skips_sheets=skips_sheets)
+
+
+@pytest.mark.slow
+def test_size_alone_gives_a_workbook_less_than_a_minute(caps):
+    workbook = io.BytesIO(xlsx({"List": ROWS}))
+    with zipfile.ZipFile(workbook, "a") as zipped:
+        zipped.writestr("xl/media/label.bmp", bytes(15_000_000))
+
+    converted(workbook.getvalue())
+
+    seconds, _ = caps[resource.RLIMIT_CPU]
+    assert seconds < 60
