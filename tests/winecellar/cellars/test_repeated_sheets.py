@@ -137,3 +137,8 @@ def test_a_view_may_number_its_rows_anew(workbook):
 def test_a_purchase_counts_beside_a_sheet_without_such_details(workbook, header, cell):
     parsed = workbook(Main=["Wine,Qty", "Musar,2", "Rayas,4"], New=[f"Wine,Qty,{header}", f"Musar,2,{cell}"])
     assert parsed.bottles == 8
+
+
+def test_a_view_needs_no_clear_decimal_sign_of_its_own(workbook):
+    main = ["Wine,Qty,Paid", 'Rayas,1,"1,750"', 'Petrus,2,"2,400.50"']
+    assert workbook(Main=main, View=main[:2]).bottles == 3

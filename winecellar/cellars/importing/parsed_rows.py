@@ -117,7 +117,7 @@ class ParsedFile:
     has any. `finished` are wines without bottles, and `undated` counts consumed bottles that cannot be in the diary.
     `has_all` is true if it has consumed bottles beside those in the cellar. `skipped` are the lines of headings and
     totals. `questions` say where we had to guess. It `has_whole_names` if a known program wrote it. `repeated` are
-    the bottles of sheets that we left out since they repeat others.
+    the wines of sheets that we left out since they repeat others.
     """
 
     table: str = ""

@@ -101,6 +101,7 @@ def _leave_out_views(
     repeated = find_repeated_sheets(used, keep=file.previewed_sheets)
     parsed.questions = [*repeated.list_questions(), *parsed.questions]
 
+    formats = formats._replace(decimal_sign=".")  # we need no prices, and the few of a view may be unclear
     for sheet in sheets:
         if sheet.cells and sheet.layout.name in repeated.views:
             view = ParsedFile()
