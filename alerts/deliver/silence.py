@@ -7,6 +7,7 @@ Guarantee: a run sends a person at most one email, and an alert is in another on
 
 from __future__ import annotations
 
+import random
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import NamedTuple
@@ -158,10 +159,11 @@ def _find_due(user_id: int, downtimes: Downtimes, now: datetime) -> dict[Alert, 
 def _confirm(suspected: Mapping[Alert, Silence], downtimes: Downtimes, now: datetime) -> dict[Alert, Silence]:
     """Returns the alerts that are surely silent, in the same order. Reads all wines of one search at a time.
 
-    Searches that an email has named come last, so that the next run gets to the others.
+    Searches that an email has named come last, and the others in a random order, so that a later run gets to each.
     """
     confirmed = {alert: silence for alert, silence in suspected.items() if not silence.reach.has_more}
     in_doubt = [alert for alert in suspected if alert not in confirmed]
+    random.shuffle(in_doubt)
     in_doubt.sort(key=lambda alert: alert.silence_emailed_at or NEVER)
 
     wines_read = 0

@@ -196,7 +196,8 @@ def test_a_run_reads_no_more_wines_for_more_searches_and_the_next_one_goes_on(ba
         last_read(country, days_ago=7, failures=9)
 
     assert len(notices()) == 2
-    assert set(Alert.objects.exclude(silence_emailed_at=None)) == {*wide[:2], narrow, of_bob}
+    named = set(Alert.objects.exclude(silence_emailed_at=None))
+    assert (len(named.intersection(wide)), named.difference(wide)) == (2, {narrow, of_bob})
 
     assert len(notices()) == 1
-    assert set(Alert.objects.exclude(silence_emailed_at=None)) == {*wide[:4], narrow, of_bob}
+    assert len(set(Alert.objects.exclude(silence_emailed_at=None)).intersection(wide)) == min(searches, 4)
