@@ -509,6 +509,14 @@ def test_other_line_breaks_do_not_repeat_the_note_of_a_drunk_bottle():
     assert Consumption.objects.get().note == TWO_LINES
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("note", "saved", "expected"), [("9/10", "10-Sep", "9/10"), ("Keep 2", "Drink", "Drink")])
+def test_a_note_that_a_spreadsheet_takes_for_a_date_stays_unless_its_change_is_selected(note, saved, expected):
+    bottle(note=note)
+    bring("".join(export_cellar(cellar())).replace(note, saved).encode())
+    assert Bottle.objects.get().note == expected
+
+
 AT_HOME = [["Wine", "Qty"], ["Musar", 6], ["Rayas", 3]]
 SECOND_SHEET_INCLUDED = {"1": {"use": "cellar", "columns": ["name", "quantity"]}}
 

@@ -106,6 +106,7 @@ DOUBTS = {
     "rejected rows": "They may be in a row with an error.",
     "repeated sheet": "They may be in a sheet that we left out.",
     "less exact": "The file may have an average price.",
+    "reformatted": "Your spreadsheet may have taken this note for a number or a date.",
 }
 CHOOSE_NAME_COLUMN = "Choose the column with the wine or its producer."
 IMPORT_UNDONE = "The import was undone."

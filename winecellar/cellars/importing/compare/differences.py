@@ -62,6 +62,7 @@ class Doubt(StrEnum):
     REJECTED_ROWS = "rejected rows"
     REPEATED_SHEET = "repeated sheet"
     LESS_EXACT = "less exact"
+    REFORMATTED = "reformatted"
 
 
 @dataclass(slots=True, eq=False)
@@ -232,6 +233,8 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
             reason: Doubt | None = Doubt.EDITED
         elif names == PAID and any(old) and row.details.purchased_on and "purchased_on" not in parsed.fields:
             reason = Doubt.LESS_EXACT  # lists without purchases have average prices
+        elif names == ("note",) and pair.lot.is_exported and _is_like_a_value(row.details.note):
+            reason = Doubt.REFORMATTED
         else:
             reason = doubt if any(old) else None
         values[reason].update(zip(names, new, strict=True))
@@ -247,6 +250,12 @@ def _keep_line_breaks(details: BottleDetails, row: HeldRow) -> BottleDetails:
         if is_same_text(details.note, stored):
             return details._replace(note=stored)
     return details
+
+
+def _is_like_a_value(note: str) -> bool:
+    """Returns whether a spreadsheet may rewrite a note, as it makes a date of “9/10” and “TRUE” of “true”."""
+    has_letters = any(character.isalpha() for character in note)
+    return note.casefold() in ("true", "false") if has_letters else bool(note)
 
 
 def _was_misnamed(row: HeldRow, details: BottleDetails, parsed: ParsedFile) -> bool:
