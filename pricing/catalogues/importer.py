@@ -43,7 +43,7 @@ from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
-from pricing.listings import list_waits, shop_products, shown_prices
+from pricing.listings import early_readings, list_waits, shop_products, shown_prices
 from pricing.listings import services as listings_services
 from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
@@ -527,7 +527,7 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         if file.is_complete:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
         if file.is_sent and file.is_partial:
-            list_waits.ask_for_list(file.merchant, now=now)
+            early_readings.ask_for_list(file.merchant, now=now)
         if file.is_shop_list and not file.is_partial:
             list_waits.finish_list(file, partial(staging.find_listed, file.stage), is_whole_shop=_is_whole_shop(file))
         if remark := describe_disagreements(file.merchant_id):

@@ -1,7 +1,7 @@
 """Decides about list waits: products that a webhook has changed, and that their followed shop's list has yet to show.
 
-A wait begins with the webhook. If that leaves a doubt, the wait is urgent, and we read the list early. All doubts that
-arise before a reading begins share that reading. A wait ends in one of two ways:
+A wait begins with the webhook. If that leaves a doubt, the wait is urgent, and we read the list early
+(early_readings.py). A wait ends in one of two ways:
 
 1. A list answers it. A list is no answer if it was read before the wait began, or if it still shows what the webhook
    has replaced within CACHE_TIME. Such a list changes nothing about the product, and we read it again.
@@ -17,29 +17,16 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
 
-from django.conf import settings
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
-from django.db.models.functions import Coalesce, Now
 
-from jobs.messages import NewMessage
-from jobs.outbox import publish
-from pricing.listings import shop_products, state
+from pricing.listings import early_readings, shop_products, state
 from pricing.listings.appearances import NOT_ON_SALE, Appearance
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice
 
-Kind = PriceSource.Kind
 CACHE_TIME = timedelta(minutes=15)  # how far a shop's list may lag behind its webhooks
 GIVE_UP_AFTER = timedelta(minutes=30)  # a list that fails has had its two quick retries by then
 MAX_REPLACED = 10  # appearances that a wait remembers
-# After a reading, the next one waits this long for each page of the list, so that a busy shop is not read all day.
-PAUSE_PER_PAGE = timedelta(seconds=10)
-PRODUCTS_PER_PAGE = 100
-
-
-def has_list(merchant: Merchant) -> bool:
-    """Returns whether we follow the merchant's WooCommerce shop, and can expect its list."""
-    return _shops_with_list().filter(merchant=merchant, kind=Kind.WOOCOMMERCE).exists()
 
 
 def waiting_prices(merchant: Merchant, system_ids: Collection[str]) -> dict[str, Decimal]:
@@ -86,7 +73,7 @@ def begin(
     `before` has its listings as they were, by system ID. `awaited` are the system IDs of variations of which only the
     list can tell whether they are on sale.
     """
-    if not _shops_with_list().filter(merchant=merchant).exists():
+    if not early_readings.select_shops_with_list().filter(merchant=merchant).exists():
         _select(merchant, before).delete()  # the webhook has replaced a price that may still wait
         return
     sent = {price.system_id: Appearance.of_price(price) for price in certain}
@@ -115,7 +102,7 @@ def begin(
     _save(begun)
     state.expect_row([listings[wait.system_id] for wait in begun if wait.system_id in listings])
     if any(wait.is_urgent for wait in begun):
-        ask_for_list(merchant, now=now)
+        early_readings.ask_for_list(merchant, now=now)
 
 
 def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
@@ -197,7 +184,7 @@ def finish_list(
 
 def select_hopeless(now: datetime) -> QuerySet[ListWait]:
     """Selects the waits that we give up: we no longer read their list, or it still fails after GIVE_UP_AFTER."""
-    shop = _shops_with_list().filter(merchant=OuterRef("merchant"))
+    shop = early_readings.select_shops_with_list().filter(merchant=OuterRef("merchant"))
     keeps_failing = Exists(shop.exclude(error="")) & Q(began_at__lte=now - GIVE_UP_AFTER)
     return ListWait.objects.filter(~Exists(shop) | keeps_failing)
 
@@ -206,46 +193,14 @@ def give_up(merchant: Merchant, system_ids: Collection[str]) -> None:
     """Ends hopeless waits. After the last urgent one, the next doubt tries the list at once."""
     _select(merchant, system_ids).delete()
     if not ListWait.objects.filter(merchant=merchant, is_urgent=True).exists():
-        PriceSource.shops.filter(merchant=merchant, resumes_at=None).update(asked_at=None)
+        early_readings.stop_asking(merchant)
 
 
 def select_shops_to_ask_again() -> QuerySet[Merchant]:
     """Selects the merchants with an urgent wait for which no list is on its way."""
-    idle = _shops_with_list().filter(asked_at=None, file__status__in=CatalogueFile.FINISHED)
+    idle = early_readings.select_shops_with_list().filter(asked_at=None, file__status__in=CatalogueFile.FINISHED)
     urgent = ListWait.objects.filter(is_urgent=True)
     return Merchant.objects.filter(pk__in=idle.values("merchant")).filter(pk__in=urgent.values("merchant"))
-
-
-def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
-    """Queues a reading of the merchant's list, unless one is owed already."""
-    shops = _shops_with_list().filter(merchant=merchant)
-    source = shops.select_for_update(no_key=True).only("kind", "asked_at").first()
-    if source is None:
-        return
-    PriceSource.objects.filter(pk=source.pk).update(asked_at=max(now, source.asked_at or now))
-    if source.asked_at is None:
-        _queue_reading(source, now)
-
-
-def is_list_owed(source: PriceSource) -> bool:
-    """Returns whether we have asked for the shop's list, and have not read it since."""
-    return PriceSource.objects.filter(pk=source.pk, asked_at__isnull=False).exists()
-
-
-def note_reading(source: PriceSource, *, read_at: datetime, now: datetime) -> None:
-    """Notes that a list was read. Queues another reading if a doubt has arisen since."""
-    PriceSource.objects.filter(pk=source.pk, asked_at__lte=read_at).update(asked_at=None)
-    if is_list_owed(source):
-        _queue_reading(source, now)
-
-
-def _queue_reading(source: PriceSource, now: datetime) -> None:
-    sources = PriceSource.objects.values_list("checked_at", "merchant__catalogue_settings__rows")
-    checked_at, products = sources.get(pk=source.pk)
-    pages = (products or 0) // PRODUCTS_PER_PAGE
-    due_at = (checked_at or now) + pages * PAUSE_PER_PAGE
-    command = NewMessage(source.CHECK_COMMAND, str(source.pk), {"source_id": source.pk})
-    publish([command], delay=max(due_at - now, timedelta(0)))
 
 
 def adopt_stored_doubts(source: PriceSource) -> None:
@@ -264,12 +219,6 @@ def adopt_stored_doubts(source: PriceSource) -> None:
         listing.entered_price, listing.shown_price = None, listing.price
     state.save(listings)
     ListWait.objects.bulk_create(waits, ignore_conflicts=True)
-
-
-def _shops_with_list() -> QuerySet[PriceSource]:
-    followed = PriceSource.objects.filter(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY), stopped_at=None, paused_at=None)
-    last_read = Coalesce("succeeded_at", "followed_at")
-    return followed.alias(last_read=last_read).filter(last_read__gt=Now() - settings.SOURCE_ALARM_AFTER)
 
 
 def _select(merchant: Merchant, system_ids: Iterable[str]) -> QuerySet[ListWait]:

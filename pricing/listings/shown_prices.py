@@ -14,7 +14,7 @@ from typing import NamedTuple
 from django.db.models import Count, F, Q
 
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
-from pricing.listings import list_waits, shown_price_rules, state
+from pricing.listings import early_readings, list_waits, shown_price_rules, state
 from pricing.listings.shown_price_rules import ShopEvidence
 from pricing.models import Listing, Merchant
 from pricing.money.tax_rates import MIN_TAX_FACTOR, find_tax_factor
@@ -76,7 +76,7 @@ def settle(
 
 
 def load_evidence(merchant: Merchant, *, needs_counts: bool = True, has_lost_list: bool = False) -> ShopEvidence:
-    has_list = not has_lost_list and list_waits.has_list(merchant)
+    has_list = not has_lost_list and early_readings.has_list(merchant)
     if has_list or not needs_counts:
         return ShopEvidence(has_list)
     counts = Listing.objects.filter(merchant=merchant).aggregate(

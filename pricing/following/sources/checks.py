@@ -27,7 +27,7 @@ from pricing.following.sources import rates, services, shop_facts, waiting
 from pricing.following.sources.discovery import find_price_list, read_price_list
 from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
-from pricing.listings import list_waits
+from pricing.listings import early_readings, list_waits
 from pricing.listings import services as listings_services
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, PriceSource
@@ -113,7 +113,7 @@ def _finish_check(source: PriceSource, price_list: PriceList, now: datetime) -> 
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk, resumes_at__isnull=False, failures=0).update(error="")  # why we waited
         PriceSource.objects.filter(pk=source.pk).update(**changes)
-        list_waits.note_reading(source, read_at=read_at, now=now)
+        early_readings.note_reading(source, read_at=read_at, now=now)
         forget_downloads(source)
     log.info("source.checked", source=source.pk, kind=source.kind, is_same=price_list.data is None)
 
@@ -187,7 +187,7 @@ def _reuse(
     """Returns the last file while it waits for its import, or else a new import of its content if we still have it."""
     is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
     if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
-        if list_waits.is_list_owed(source):
+        if early_readings.is_list_owed(source):
             return None  # the last file is too old to be the answer
         if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
             services.queue_import(last)  # the last command may be a dead letter that was discarded

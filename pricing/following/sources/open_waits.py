@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from jobs.scheduler.job import Run
-from pricing.listings import list_waits, services, shown_prices, state
+from pricing.listings import early_readings, list_waits, services, shown_prices, state
 from pricing.models import Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
@@ -29,7 +29,7 @@ def follow_up(run: Run, now: datetime) -> None:
 
     for merchant in list_waits.select_shops_to_ask_again():
         with run.fenced():
-            list_waits.ask_for_list(merchant, now=now)
+            early_readings.ask_for_list(merchant, now=now)
 
 
 def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> None:

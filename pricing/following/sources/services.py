@@ -27,7 +27,7 @@ from pricing.following.shops.price_lists import NoPriceListError, PriceList, Sho
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
 from pricing.following.sources.retries import retry_delay
-from pricing.listings import list_waits
+from pricing.listings import early_readings
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http
@@ -84,7 +84,7 @@ def save_failure(source: PriceSource, reason: str, error: FetchError | None = No
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk).update(
             checked_at=now,
-            due_at=now + retry_delay(source, error, is_list_owed=list_waits.is_list_owed(source)),
+            due_at=now + retry_delay(source, error, is_list_owed=early_readings.is_list_owed(source)),
             early_at=None,
             resumes_at=None,
             failures=source.failures + 1,

@@ -20,7 +20,7 @@ from typing import Any
 from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate, describe
 from pricing.following.shops.woocommerce import renaming
-from pricing.listings import list_waits, shop_products, state
+from pricing.listings import early_readings, list_waits, shop_products, state
 from pricing.models import Listing, Merchant, VariableProduct
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
@@ -117,7 +117,7 @@ def _is_on_sale_since(listing: Listing | None, product: VariableProduct) -> bool
 def _is_unknown_to_list(merchant: Merchant, product: VariableProduct, listing: Listing | None) -> bool:
     """Returns whether neither a webhook of the product nor the shop's list says that the variation is public."""
     is_listed = listing is not None and listing.in_file and listing.missing_since is None
-    return product.changed_at is None and not is_listed and list_waits.has_list(merchant)
+    return product.changed_at is None and not is_listed and early_readings.has_list(merchant)
 
 
 def _apply_product(product: VariableProduct, family: ProductFamily, update: ShopUpdate, texts: Texts) -> ShopUpdate:
@@ -178,7 +178,7 @@ def _find_confirmed(
             prices[system_id] = PricePair(entered=Decimal(last_price))
         elif known.entered or known.shown:
             prices[system_id] = known
-    return renaming.find_confirmed(prices, family.price_range, has_list=list_waits.has_list(product.merchant))
+    return renaming.find_confirmed(prices, family.price_range, has_list=early_readings.has_list(product.merchant))
 
 
 def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFamily, texts: Texts) -> bool:

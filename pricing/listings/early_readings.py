@@ -1,0 +1,70 @@
+"""Queues early readings of a followed shop's list, when a list wait or an export leaves a doubt.
+
+All doubts that arise before a reading begins share that reading. Call the functions that write in a transaction, after
+all other locks: they lock the shop's row.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from django.conf import settings
+from django.db.models import QuerySet
+from django.db.models.functions import Coalesce, Now
+
+from jobs.messages import NewMessage
+from jobs.outbox import publish
+from pricing.models import Merchant, PriceSource
+
+Kind = PriceSource.Kind
+# After a reading, the next one waits this long for each page of the list, so that a busy shop is not read all day.
+PAUSE_PER_PAGE = timedelta(seconds=10)
+PRODUCTS_PER_PAGE = 100
+
+
+def has_list(merchant: Merchant) -> bool:
+    """Returns whether we follow the merchant's WooCommerce shop, and can expect its list."""
+    return select_shops_with_list().filter(merchant=merchant, kind=Kind.WOOCOMMERCE).exists()
+
+
+def select_shops_with_list() -> QuerySet[PriceSource]:
+    followed = PriceSource.objects.filter(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY), stopped_at=None, paused_at=None)
+    last_read = Coalesce("succeeded_at", "followed_at")
+    return followed.alias(last_read=last_read).filter(last_read__gt=Now() - settings.SOURCE_ALARM_AFTER)
+
+
+def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
+    """Queues a reading of the merchant's list, unless one is owed already."""
+    shops = select_shops_with_list().filter(merchant=merchant)
+    source = shops.select_for_update(no_key=True).only("kind", "asked_at").first()
+    if source is None:
+        return
+    PriceSource.objects.filter(pk=source.pk).update(asked_at=max(now, source.asked_at or now))
+    if source.asked_at is None:
+        _queue_reading(source, now)
+
+
+def is_list_owed(source: PriceSource) -> bool:
+    """Returns whether we have asked for the shop's list, and have not read it since."""
+    return PriceSource.objects.filter(pk=source.pk, asked_at__isnull=False).exists()
+
+
+def note_reading(source: PriceSource, *, read_at: datetime, now: datetime) -> None:
+    """Notes that a list was read. Queues another reading if a doubt has arisen since."""
+    PriceSource.objects.filter(pk=source.pk, asked_at__lte=read_at).update(asked_at=None)
+    if is_list_owed(source):
+        _queue_reading(source, now)
+
+
+def stop_asking(merchant: Merchant) -> None:
+    """Lets the next doubt try the list at once, unless a reading is going to continue."""
+    PriceSource.shops.filter(merchant=merchant, resumes_at=None).update(asked_at=None)
+
+
+def _queue_reading(source: PriceSource, now: datetime) -> None:
+    sources = PriceSource.objects.values_list("checked_at", "merchant__catalogue_settings__rows")
+    checked_at, products = sources.get(pk=source.pk)
+    pages = (products or 0) // PRODUCTS_PER_PAGE
+    due_at = (checked_at or now) + pages * PAUSE_PER_PAGE
+    command = NewMessage(source.CHECK_COMMAND, str(source.pk), {"source_id": source.pk})
+    publish([command], delay=max(due_at - now, timedelta(0)))
