@@ -38,25 +38,39 @@ def waiting_prices(merchant: Merchant, system_ids: Collection[str]) -> dict[str,
 def hold_prices(
     merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing], *, now: datetime
 ) -> list[ListedPrice]:
-    """Returns those of a webhook's doubted products that have to be recorded without a price. `listings` are locked.
+    """Keeps the offers of a webhook's doubted products, and saves the webhook's time with their locked `listings`.
 
-    An offer stays while its new price is in doubt, but only if the product is still the same wine.
+    Returns the products that have no offer to keep, for the caller to record without a price.
     """
+    unpriced = []
+    for price in _find_new_doubts(merchant, doubted, listings):
+        listing = listings.get(price.system_id)
+        at = min(price.occurred_at, now)  # the shop's clock must not make the list's answer look old
+        if listing and _offers_same_wine(listing, price):
+            Listing.objects.filter(pk=listing.pk).update(occurred_at=at, price_digest=None)
+        else:
+            unpriced.append(replace(price, in_stock=False, pair=None, occurred_at=at))
+    return unpriced
+
+
+def _find_new_doubts(
+    merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing]
+) -> list[ListedPrice]:
+    """Returns the doubted prices that are neither late nor waiting already."""
     if not doubted:
         return []
     waiting = waiting_prices(merchant, listings.keys())
-    unpriced = []
+    new_doubts = []
     for price in doubted:
-        listing = listings.get(price.system_id)
-        old = Appearance.of_listing(listing, waiting.get(price.system_id))
-        if old == Appearance.of_price(price, is_entered=True) or _is_late(price, listings):
-            continue
-        at = min(price.occurred_at, now)  # the shop's clock must not make the list's answer look old
-        if listing is None or listing.price is None or state.is_other_wine(price.listed, listing):
-            unpriced.append(replace(price, in_stock=False, pair=None, occurred_at=at))
-        else:
-            Listing.objects.filter(pk=listing.pk).update(occurred_at=at, price_digest=None)
-    return unpriced
+        old = Appearance.of_listing(listings.get(price.system_id), waiting.get(price.system_id))
+        new = Appearance.of_price(price, is_entered=True)
+        if new != old and not _is_late(price, listings):
+            new_doubts.append(price)
+    return new_doubts
+
+
+def _offers_same_wine(listing: Listing, price: ListedPrice) -> bool:
+    return listing.price is not None and not state.is_other_wine(price.listed, listing)
 
 
 def begin(
@@ -76,33 +90,46 @@ def begin(
     if not early_readings.select_shops_with_list().filter(merchant=merchant).exists():
         _select(merchant, before).delete()  # the webhook has replaced a price that may still wait
         return
-    sent = {price.system_id: Appearance.of_price(price) for price in certain}
-    sent |= {price.system_id: Appearance.of_price(price, is_entered=True) for price in doubted}
-    late = {price.system_id for price in (*certain, *doubted) if _is_late(price, before)}
-    system_ids = {*before, *sent, *awaited}
-    listings = shop_products.load_by_system_id(merchant.pk, {*before, *sent})
-    waits = _load(merchant, system_ids)
+
+    sent = [*certain, *doubted]
+    late = {price.system_id for price in sent if _is_late(price, before)}
+    system_ids = before.keys() | {price.system_id for price in sent}
+    after = shop_products.load_by_system_id(merchant.pk, system_ids)
+    appearances = _describe_webhook(after, certain, doubted)
 
     begun = []
-    for system_id in sorted(system_ids):
-        wait = waits.get(system_id) or ListWait(merchant=merchant, system_id=system_id, began_at=now)
-        old = Appearance.of_listing(before.get(system_id), wait.entered_price)
-        new = sent.get(system_id) or Appearance.of_listing(listings.get(system_id))
-        if new == old and system_id not in awaited:
-            continue
-        _renew(wait, old, now)
-        if system_id not in late:
-            wait.entered_price = new.price if new.is_entered else None
-        if system_id in late or system_id in awaited:
-            wait.is_urgent = True  # a list that has overtaken a webhook may have come from a cache
-        else:
-            _expect(wait, new)
-        begun.append(wait)
+    for wait in _load_or_make(merchant, system_ids.union(awaited), now):
+        old = Appearance.of_listing(before.get(wait.system_id), wait.entered_price)
+        new = appearances.get(wait.system_id, NOT_ON_SALE)
+        is_awaited = wait.system_id in awaited
+        if new != old or is_awaited:
+            _renew(wait, old, now)
+            _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
+            begun.append(wait)
 
     _save(begun)
-    state.expect_row([listings[wait.system_id] for wait in begun if wait.system_id in listings])
+    state.expect_row([after[wait.system_id] for wait in begun if wait.system_id in after])
     if any(wait.is_urgent for wait in begun):
         early_readings.ask_for_list(merchant, now=now)
+
+
+def _describe_webhook(
+    listings: Mapping[str, Listing], certain: Sequence[ListedPrice], doubted: Sequence[ListedPrice]
+) -> dict[str, Appearance]:
+    """Returns how a webhook shows its products, by system ID. Those that it has removed are only in `listings`."""
+    appearances = {system_id: Appearance.of_listing(listing) for system_id, listing in listings.items()}
+    for price in certain:
+        appearances[price.system_id] = Appearance.of_price(price)
+    for price in doubted:
+        appearances[price.system_id] = Appearance.of_price(price, is_entered=True)
+    return appearances
+
+
+def _load_or_make(merchant: Merchant, system_ids: Collection[str], now: datetime) -> list[ListWait]:
+    """Returns a wait for each product, in the order of their locks. The new ones are not saved."""
+    waits = {each: ListWait(merchant=merchant, system_id=each, began_at=now) for each in sorted(system_ids)}
+    waits.update(_load(merchant, system_ids))
+    return list(waits.values())
 
 
 def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
@@ -111,6 +138,7 @@ def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
 
 
 def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
+    """Starts a wait again, and remembers the appearance that the webhook has replaced."""
     if now - wait.began_at > CACHE_TIME:
         wait.replaced = []
     if old not in _list_replaced(wait):
@@ -118,10 +146,17 @@ def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
     wait.began_at = now
 
 
-def _expect(wait: ListWait, new: Appearance) -> None:
-    """Notes what the webhook says. If the product is back as it was, that no longer counts as replaced."""
-    wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
-    wait.is_urgent = wait.is_urgent or new.is_entered
+def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool) -> None:
+    """Notes the price that waits, and whether we read the list early."""
+    if is_late:
+        wait.is_urgent = True  # a list that has overtaken a webhook may have come from a cache
+        return
+
+    wait.entered_price = new.price if new.is_entered else None
+    if new.is_entered or is_awaited:
+        wait.is_urgent = True
+    if not is_awaited:  # if the product is back as it was, that no longer counts as replaced
+        wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
 
 
 def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime) -> bool:

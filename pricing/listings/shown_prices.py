@@ -41,31 +41,20 @@ def settle(
 
     `has_lost_list`: the prices have waited for the shop's list in vain.
     """
-    shop = ShopEvidence(has_list=False)
-    if any(price.pair and price.pair.shown is None for price in prices):
-        is_only_listed = any(each.shown_price and not each.entered_price for each in listings.values())
-        needs_counts = is_export or has_lost_list or is_only_listed
-        shop = load_evidence(merchant, needs_counts=needs_counts, has_lost_list=has_lost_list)
-    from_list = [price.system_id for price in prices if price.pair and price.pair.entered is None]
-    waiting = list_waits.waiting_prices(merchant, from_list) if from_list else {}
+    shop = _load_needed_evidence(merchant, prices, listings, is_export=is_export, has_lost_list=has_lost_list)
+    waiting = _load_waiting_prices(merchant, prices)
 
     settled = SettledPrices([], [], shop.has_list)
     for price in prices:
         if price.pair is None:
             settled.prices.append(price)
             continue
+
         listing = listings.get(price.source_id)
-        known = state.price_pair(listing) if listing else PricePair()
-        known = shown_price_rules.learn_from_sale(known, entered=price.pair.entered, regular=price.regular_price)
-        is_on_sale = listing is not None and listing.price is not None
-        unpublished = waiting.get(price.system_id) or _find_unpublished(listing)
-        if is_export and shop.has_list and not is_on_sale:
-            pair = None  # the product may have a password, which an export does not show
-        elif unpublished and price.pair.shown and not price.pair.entered:
-            pair = shown_price_rules.pair_answer(unpublished, price.pair.shown)
-        else:
-            evidence = _evidence_for(price, known, shop, merchant)
-            pair = shown_price_rules.settle(price.pair, known, evidence, is_export=is_export)
+        known = _find_known_pair(listing, price.pair, price.regular_price)
+        evidence = _evidence_for(price, known, shop, merchant)
+        pair = _choose_pair(price.pair, known, evidence, listing, waiting.get(price.system_id), is_export=is_export)
+
         if pair is not None:
             settled.prices.append(_with_pair(price, pair, listing, is_export=is_export))
         elif state.has_price(price):
@@ -73,6 +62,23 @@ def settle(
         else:  # it ends the offer, whatever its price is
             settled.prices.append(replace(price, pair=known if known.shown else price.pair))
     return settled
+
+
+def _load_needed_evidence(
+    merchant: Merchant,
+    prices: Sequence[ListedPrice],
+    listings: Mapping[str, Listing],
+    *,
+    is_export: bool,
+    has_lost_list: bool,
+) -> ShopEvidence:
+    """Loads only as much about the shop as the rule needs for these prices."""
+    lacks_shown_price = any(price.pair and price.pair.shown is None for price in prices)
+    if not lacks_shown_price:
+        return ShopEvidence(has_list=False)
+    is_only_listed = any(each.shown_price and not each.entered_price for each in listings.values())
+    needs_counts = is_export or has_lost_list or is_only_listed
+    return load_evidence(merchant, needs_counts=needs_counts, has_lost_list=has_lost_list)
 
 
 def load_evidence(merchant: Merchant, *, needs_counts: bool = True, has_lost_list: bool = False) -> ShopEvidence:
@@ -84,6 +90,40 @@ def load_evidence(merchant: Merchant, *, needs_counts: bool = True, has_lost_lis
         with_tax=Count("pk", filter=Q(shown_price__gte=F("entered_price") * MIN_TAX_FACTOR)),
     )
     return ShopEvidence(has_list=False, has_lost_list=has_lost_list, **counts)
+
+
+def _load_waiting_prices(merchant: Merchant, prices: Sequence[ListedPrice]) -> dict[str, Decimal]:
+    """Returns the entered prices that the rows of a shop's list answer, by system ID."""
+    from_list = [price.system_id for price in prices if price.pair and price.pair.entered is None]
+    if not from_list:
+        return {}
+    return list_waits.waiting_prices(merchant, from_list)
+
+
+def _find_known_pair(listing: Listing | None, sent: PricePair, regular_price: Decimal | None) -> PricePair:
+    if listing is None:
+        return PricePair()
+    return shown_price_rules.learn_from_sale(state.price_pair(listing), entered=sent.entered, regular=regular_price)
+
+
+def _choose_pair(
+    sent: PricePair,
+    known: PricePair,
+    shop: ShopEvidence,
+    listing: Listing | None,
+    waiting_price: Decimal | None,
+    *,
+    is_export: bool,
+) -> PricePair | None:
+    """Returns a listing's new pair of prices, or None if its price is in doubt."""
+    is_on_sale = listing is not None and listing.price is not None
+    if is_export and shop.has_list and not is_on_sale:
+        return None  # the product may have a password, which an export does not show
+
+    unpublished = waiting_price or _find_unpublished(listing)
+    if unpublished and sent.shown and not sent.entered:  # the shop's list answers it
+        return shown_price_rules.pair_answer(unpublished, sent.shown)
+    return shown_price_rules.settle(sent, known, shop, is_export=is_export)
 
 
 def _find_unpublished(listing: Listing | None) -> Decimal | None:

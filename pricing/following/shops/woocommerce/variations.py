@@ -11,11 +11,11 @@ webhook confirms it: see renaming.py.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from decimal import Decimal
-from typing import Any
+from typing import Any, NamedTuple
 
 from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate, describe
@@ -27,6 +27,25 @@ from pricing.offers.services import INSTANT
 
 TEXTS = "texts"  # in `VariableProduct.variations`, beside the IDs: ProductTexts by the ID of the product or variation
 Texts = dict[str, ProductTexts]
+
+
+class _ProductChange(NamedTuple):
+    """A product's webhook, with what we know of its variations by their system IDs."""
+
+    product: VariableProduct
+    family: ProductFamily
+    at: datetime
+    texts: Texts
+    waiting: Mapping[str, Decimal]  # entered prices that wait for the list
+    confirmed: set[str]  # by the product's price range
+
+
+class _Variation(NamedTuple):
+    """A variation after its product's webhook."""
+
+    price: ListedPrice
+    has_lost_price: bool  # although the product still lists it
+    is_affected: bool
 
 
 def apply_product_state(merchant: Merchant, update: ShopUpdate) -> ShopUpdate:
@@ -124,37 +143,54 @@ def _apply_product(product: VariableProduct, family: ProductFamily, update: Shop
     """Adds the prices of the variations that are affected by a change of their product."""
     if family.texts:
         _rename(texts, product, family.texts)
-    held_prices = product.variations
-    listed = set(held_prices) if family.variations is None else family.variations
-    product.variations = {system_id: held_prices.get(system_id) for system_id in sorted(listed)}
-    product.is_sold, product.changed_at = family.is_sold, update.occurred_at
+    system_ids = {*product.variations, *(family.variations or ())}  # with those that it has just removed
+    _store_state(product, family, update.occurred_at)
 
-    listings = shop_products.load_by_system_id(product.merchant_id, listed | set(held_prices))
+    listings = shop_products.load_by_system_id(product.merchant_id, system_ids)
     waiting = list_waits.waiting_prices(product.merchant, listings.keys())
     confirmed = _find_confirmed(product, family, listings, waiting)
-    prices = list(update.prices)
-    has_offer = False
-    unclear = set()
-    for system_id, listing in sorted(listings.items()):
-        last_price = waiting.get(system_id) or listing.price
-        price = _hold_or_release(product, family, system_id, last_price, has_own_stock=listing.quantity is not None)
-        variation = _stored_variation(system_id, listing, price, update.occurred_at, is_waiting=system_id in waiting)
-        variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
-        if price and _is_other_wine(variation, listing, family, texts):
-            is_known = system_id in confirmed and system_id in texts
-            variation = _as_other_wine(variation, listing, update.occurred_at, is_known=is_known)
+    change = _ProductChange(product, family, update.occurred_at, texts, waiting, confirmed)
+    variations = [_follow_product(change, system_id, listing) for system_id, listing in sorted(listings.items())]
 
-        if variation.price:
-            has_offer = True
-        elif (price or last_price) and system_id in listed:
-            unclear.add(system_id)
-        if system_id in waiting or system_id in unclear or _has_changed(variation, listing):
-            prices.append(variation)
+    prices = [variation.price for variation in variations if variation.is_affected]
+    return replace(update, prices=[*update.prices, *prices], awaited=_find_awaited(product, family, variations))
 
-    # The list knows the prices that we lack, and which variations have a stock of their own.
+
+def _store_state(product: VariableProduct, family: ProductFamily, at: datetime) -> None:
+    """Notes whether the product is sold, and which variations it has. These keep their held prices."""
+    product.is_sold = family.is_sold
+    product.changed_at = at
+    if family.variations is not None:
+        product.variations = {system_id: product.variations.get(system_id) for system_id in sorted(family.variations)}
+
+
+def _follow_product(change: _ProductChange, system_id: str, listing: Listing) -> _Variation:
+    """Returns a variation with the name and the price that it has after its product's webhook."""
+    product, family, texts = change.product, change.family, change.texts
+    is_waiting = system_id in change.waiting
+    last_price = change.waiting.get(system_id) or listing.price
+    price = _hold_or_release(product, family, system_id, last_price, has_own_stock=listing.quantity is not None)
+
+    variation = _stored_variation(system_id, listing, price, change.at, is_waiting=is_waiting)
+    variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
+    if price and _is_other_wine(variation, listing, family, texts):
+        is_known = system_id in change.confirmed and system_id in texts
+        variation = _as_other_wine(variation, listing, change.at, is_known=is_known)
+
+    had_price = bool(price or last_price)
+    has_lost_price = had_price and not variation.price and system_id in product.variations
+    is_affected = is_waiting or has_lost_price or _has_changed(variation, listing)
+    return _Variation(variation, has_lost_price, is_affected)
+
+
+def _find_awaited(product: VariableProduct, family: ProductFamily, variations: Sequence[_Variation]) -> frozenset[str]:
+    """Returns the variations to look up in the list. It knows their prices, and which have a stock of their own."""
+    if not family.is_sold:
+        return frozenset()
+    has_offer = any(state.has_price(variation.price) for variation in variations)
     if family.in_stock and not has_offer:
-        unclear.update(listed)
-    return replace(update, prices=prices, awaited=frozenset(unclear if family.is_sold else ()))
+        return frozenset(product.variations)
+    return frozenset(variation.price.system_id for variation in variations if variation.has_lost_price)
 
 
 def _rename(texts: Texts, product: VariableProduct, new: ProductTexts) -> None:
