@@ -70,7 +70,7 @@ def _find_new_doubts(
 
 
 def _offers_same_wine(listing: Listing, price: ListedPrice) -> bool:
-    return listing.price is not None and not state.is_other_wine(price.listed, listing)
+    return listing.price is not None and not state.contradicts(price.listed, listing)
 
 
 def begin(

@@ -129,6 +129,19 @@ def is_other_wine(listed: ListingDetails, listing: Listing) -> bool:
     return listed.name != stored.name and not is_reworded(SoughtWine(new), SoughtWine(old))
 
 
+def contradicts(listed: ListingDetails, listing: Listing) -> bool:
+    """Returns whether new details are surely another wine's.
+
+    A vintage or size that one side lacks is no sign of that: a variation's webhook lacks its product's attributes.
+    """
+    stored = listing_details(listing)
+    if None in (listed.vintage, stored.vintage):
+        listed = replace(listed, vintage=stored.vintage)
+    if None in (listed.packing, stored.packing):
+        listed = replace(listed, packing=stored.packing)
+    return is_other_wine(listed, listing)
+
+
 def detail_values(listed: ListingDetails) -> ColumnValues:
     """Returns the values of DETAIL_COLUMNS."""
     pack = listed.packing.pack if listed.packing else None

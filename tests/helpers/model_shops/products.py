@@ -4,7 +4,8 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import NamedTuple
 
-BOTTLE, MAGNUM = "75cl", "150cl"
+HALF, BOTTLE, MAGNUM = "37.5cl", "75cl", "150cl"
+SIZES_ML = {"": 750, HALF: 375, BOTTLE: 750, MAGNUM: 1500}
 
 
 class ShopWine(NamedTuple):
@@ -58,7 +59,7 @@ class Product:
         return self.status == "publish" and not self.has_password
 
     def wine_of(self, variant: Variant) -> ShopWine:
-        return ShopWine(self.cuvee, 1500 if variant.size == MAGNUM else 750, self.year)
+        return ShopWine(self.cuvee, SIZES_ML[variant.size], self.year)
 
     def stock_of(self, variant: Variant) -> int:
         return self.shared_stock if variant.stock is None else variant.stock
@@ -72,3 +73,9 @@ def with_sizes(id_: int, cuvee: int, bottle: int, magnum: int, *, shared_stock: 
     stock = 5 if shared_stock is None else None
     variants = [Variant(id_ + 1, Decimal(bottle), stock, BOTTLE), Variant(id_ + 2, Decimal(magnum), stock, MAGNUM)]
     return Product(id_, cuvee, variants, shared_stock, **fields)
+
+
+def with_three_sizes(id_: int, cuvee: int, half: int, bottle: int, magnum: int, **fields) -> Product:
+    product = with_sizes(id_, cuvee, bottle, magnum, **fields)
+    product.variants.append(Variant(id_ + 3, Decimal(half), size=HALF))
+    return product

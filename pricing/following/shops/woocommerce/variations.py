@@ -221,7 +221,7 @@ def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFami
     listed = variation.listed
     if family.texts and variation.system_id not in texts:
         listed = renaming.guess_details(listed, family.texts.title)
-    return state.is_other_wine(listed, listing)
+    return state.contradicts(listed, listing)
 
 
 def _as_other_wine(variation: ListedPrice, listing: Listing, at: datetime, *, is_known: bool) -> ListedPrice:

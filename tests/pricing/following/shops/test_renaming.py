@@ -11,7 +11,7 @@ from pricing.following.shops.webhook_fields import ProductTexts
 from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
 from pricing.following.shops.woocommerce.terms import read_price_range
 from pricing.names.listed import PricePair
-from tests.helpers.model_shops.products import ShopWine, with_sizes
+from tests.helpers.model_shops.products import ShopWine, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
 MAGNUM = [Attribute("Size", ("Magnum",))]
@@ -88,3 +88,18 @@ class TestInAShop:
         shop.report_creation(wine)
         shop.settle()
         assert (shop.offers(), published(OFFER_WITHDRAWN)) == (shop.best_prices(), [])
+
+    def test_a_vintage_that_only_the_product_states_completes_every_size(self, site):
+        shop = WooCommerceShop(site, [wine := with_three_sizes(20, 1, 12, 20, 46, draft_name="Domaine Essai Cuvée 1")])
+        shop.report_creation(wine)
+        vintage = {"name": "Vintage", "options": ["2019"]}
+        product = {"id": 20, "type": "variable", "price_html": "From $12.00", "attributes": [vintage]}
+        shop.send("product.updated", shop.document(wine, wine.variants[0]) | product | {"variations": [21, 22, 23]})
+        assert shop.offers() == shop.best_prices()
+
+    def test_a_doubted_variation_that_lacks_the_vintage_of_the_list_keeps_its_offer(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)], tax_factor="1.2")
+        shop.follow()
+        shop.has_location, wine.draft_name = False, "Domaine Essai Cuvée 1"
+        shop.report_variant(wine, wine.variants[0])
+        assert shop.offers() == shop.best_prices()
