@@ -17,6 +17,7 @@ from django.db.models import F, Q, QuerySet
 from jobs.lib.database import execute
 from jobs.lib.database.schemas import take_lock
 from jobs.messages import dumps
+from pricing.listings.typos import differ_by_typo
 from pricing.models import Listing, Merchant
 from pricing.models.offer_details import OFFER_DETAILS, usable_details
 from pricing.names.bottle_sizes import Packing
@@ -139,6 +140,8 @@ def contradicts(listed: ListingDetails, listing: Listing) -> bool:
         listed = replace(listed, vintage=stored.vintage)
     if None in (listed.packing, stored.packing):
         listed = replace(listed, packing=stored.packing)
+    if differ_by_typo(listed.name, stored.name):
+        listed = replace(listed, name=stored.name)
     return is_other_wine(listed, listing)
 
 

@@ -10,6 +10,8 @@ from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductTexts
 from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
 from pricing.following.shops.woocommerce.terms import read_price_range
+from pricing.listings.typos import differ_by_typo
+from pricing.models import AnyOffer
 from pricing.names.listed import PricePair
 from tests.helpers.model_shops.products import ShopWine, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
@@ -46,6 +48,22 @@ def test_a_variation_gets_the_name_and_keeps_its_size(title, options, old_name, 
 def test_a_range_confirms_the_prices_at_its_ends(price_html, has_list, expected):
     prices = {"bottle": PricePair(20, 24), "half": PricePair(10, 12), "magnum": PricePair(40, 48)}
     assert find_confirmed(prices, read_price_range(price_html), has_list=has_list) == expected
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "expected"),
+    [
+        ("chateau montrsoe", "chateau montrose", True),
+        ("chateau montros", "chateau montrose", True),
+        ("chateau montrase", "chateau montrose", True),
+        ("riesling trocken", "riesling halbtrocken", False),
+        ("cuvee vii", "cuvee viii", False),
+        ("cask 10234", "cask 10243", False),
+        ("rioja", "rioja reserva", False),
+    ],
+)
+def test_a_typo_is_one_slip_in_a_long_word(one, other, expected):
+    assert differ_by_typo(one, other) == differ_by_typo(other, one) == expected
 
 
 @pytest.mark.slow
@@ -103,3 +121,11 @@ class TestInAShop:
         shop.has_location, wine.draft_name = False, "Domaine Essai Cuvée 1"
         shop.report_variant(wine, wine.variants[0])
         assert shop.offers() == shop.best_prices()
+
+    @pytest.mark.parametrize(("old_name", "prices"), [("Lafarge Volany 2019", [20, 46]), ("Lafarge Pommard 2019", [])])
+    def test_exported_variations_outlast_a_corrected_typo_but_not_another_name(self, site, old_name, prices):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46, draft_name=old_name)])
+        shop.send_export()
+        wine.draft_name = "Lafarge Volnay 2019"
+        shop.report_product(wine)
+        assert sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True)) == prices
