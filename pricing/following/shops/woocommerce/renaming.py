@@ -13,6 +13,8 @@ from decimal import Decimal
 from pricing.following.shops.webhook_fields import ProductTexts
 from pricing.names.listed import ListingDetails, PricePair, read_listing
 
+UNNAMED = "AUTO-DRAFT"  # the name of a new product until it is first saved
+
 
 def rename(own: ProductTexts, name: str, *, old_name: str) -> ProductTexts:
     """Returns a variation's texts under its product's name. Without options, only its title may have its size."""
@@ -40,16 +42,19 @@ def guess_details(stored: ListingDetails, name: str) -> ListingDetails:
     return replace(stored, title=new.title, name=new.name)
 
 
-def find_confirmed(prices: Mapping[str, PricePair], price_range: Sequence[Decimal], *, has_list: bool) -> set[str]:
-    """Returns the variations whose prices fit the range that their product displays.
+def find_confirmed(prices: Mapping[str, PricePair], price_range: Sequence[Decimal]) -> set[str]:
+    """Returns the variations whose prices the range of their product confirms: the cheapest and the dearest.
 
-    The range confirms only the cheapest and the dearest. Without a list to ask, we believe all if nothing has moved.
+    If several share an end of the range, any of them may have left it, unless the range is a single price.
     """
     if not (prices and price_range):
-        return set() if has_list else set(prices)
-    by_price = sorted(prices, key=lambda system_id: prices[system_id].shown or prices[system_id].entered or 0)
-    ends = [(by_price[0], price_range[0]), (by_price[-1], price_range[-1])]
-    confirmed = [each for each, amount in ends if amount in (prices[each].entered, prices[each].shown)]
-    if len(confirmed) == len(ends) and not has_list:
-        return set(prices)
-    return set(confirmed)
+        return set()
+    amounts = {system_id: pair.shown or pair.entered or 0 for system_id, pair in prices.items()}
+    ends = [(min(amounts.values()), price_range[0]), (max(amounts.values()), price_range[-1])]
+
+    confirmed: set[str] = set()
+    for stored, displayed in ends:
+        at_end = [system_id for system_id, amount in amounts.items() if amount == stored]
+        if len(at_end) == 1 or len(price_range) == 1:
+            confirmed.update(each for each in at_end if displayed in (prices[each].entered, prices[each].shown))
+    return confirmed

@@ -174,7 +174,8 @@ def _follow_product(change: _ProductChange, system_id: str, listing: Listing) ->
     variation = _stored_variation(system_id, listing, price, change.at, is_waiting=is_waiting)
     variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
     if price and _is_other_wine(variation, listing, family, texts):
-        is_known = system_id in change.confirmed and system_id in texts
+        is_own_price = system_id in change.confirmed or listing.title.startswith(renaming.UNNAMED)
+        is_known = is_own_price and system_id in texts
         variation = _as_other_wine(variation, listing, change.at, is_known=is_known)
 
     had_price = bool(price or last_price)
@@ -214,7 +215,7 @@ def _find_confirmed(
             prices[system_id] = PricePair(entered=Decimal(last_price))
         elif known.entered or known.shown:
             prices[system_id] = known
-    return renaming.find_confirmed(prices, family.price_range, has_list=early_readings.has_list(product.merchant))
+    return renaming.find_confirmed(prices, family.price_range)
 
 
 def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFamily, texts: Texts) -> bool:
@@ -225,7 +226,7 @@ def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFami
 
 
 def _as_other_wine(variation: ListedPrice, listing: Listing, at: datetime, *, is_known: bool) -> ListedPrice:
-    """Dates a renamed variation, so that a newer name stays. `is_known`: we have its options and a confirmed price."""
+    """Dates a renamed variation, so that a newer name stays. `is_known`: we have its options and its own price."""
     renamed = replace(variation, occurred_at=at)
     if is_known and not state.is_older(renamed, listing):
         return renamed

@@ -35,19 +35,24 @@ def test_a_variation_gets_the_name_and_keeps_its_size(title, options, old_name, 
 
 
 @pytest.mark.parametrize(
-    ("price_html", "has_list", "expected"),
+    ("price_html", "expected"),
     [
-        ("£12.00 &ndash; £48.00", False, {"half", "bottle", "magnum"}),
-        ("10,00 € &ndash; 40,00 €", True, {"half", "magnum"}),
-        ("£24.00 &ndash; £48.00", False, {"magnum"}),
-        ("<del>£12.00</del> <ins>£9.00</ins>", False, set()),
-        ("", True, set()),
-        ("", False, {"half", "bottle", "magnum"}),
+        ("£12.00 &ndash; £48.00", {"half", "magnum"}),
+        ("10,00 € &ndash; 40,00 € <small>zzgl. 20 % MwSt.</small>", {"half", "magnum"}),
+        ("£10.00 &ndash; £40.00 <small>ex VAT (£12.00 inc VAT)</small>", {"half", "magnum"}),
+        ("£24.00 &ndash; £48.00", {"magnum"}),
+        ("<del>£12.00</del> <ins>£9.00</ins>", set()),
+        ("", set()),
     ],
 )
-def test_a_range_confirms_the_prices_at_its_ends(price_html, has_list, expected):
+def test_a_range_confirms_the_prices_at_its_ends(price_html, expected):
     prices = {"bottle": PricePair(20, 24), "half": PricePair(10, 12), "magnum": PricePair(40, 48)}
-    assert find_confirmed(prices, read_price_range(price_html), has_list=has_list) == expected
+    assert find_confirmed(prices, read_price_range(price_html)) == expected
+
+
+@pytest.mark.parametrize(("price_range", "expected"), [([20], {"red", "white"}), ([20, 25], set())])
+def test_only_a_single_price_confirms_variations_that_cost_the_same(price_range, expected):
+    assert find_confirmed({"red": PricePair(20), "white": PricePair(20)}, price_range) == expected
 
 
 @pytest.mark.parametrize(
@@ -92,7 +97,9 @@ class TestInAShop:
         assert shop.offers() == shop.best_prices()
 
     def test_a_new_product_is_offered_under_its_published_name(self, site):
-        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46, status="draft", draft_name="AUTO-DRAFT")])
+        shop = WooCommerceShop(
+            site, [wine := with_three_sizes(20, 1, 12, 20, 46, status="draft", draft_name="AUTO-DRAFT")]
+        )
         shop.report_creation(wine)
         wine.status, wine.draft_name = "publish", ""
         shop.report_product(wine)
@@ -129,3 +136,12 @@ class TestInAShop:
         wine.draft_name = "Lafarge Volnay 2019"
         shop.report_product(wine)
         assert sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True)) == prices
+
+    def test_a_middle_size_takes_no_old_price_into_the_next_vintage(self, site):
+        shop = WooCommerceShop(site, [wine := with_three_sizes(20, 1, 12, 20, 46)])
+        shop.report_creation(wine)
+        wine.year, wine.variants[0].regular = 2020, Decimal(25)
+        shop.report_product(wine)
+        assert shop.offers() == {ShopWine(1, 375, 2020): 12, ShopWine(1, 1500, 2020): 46}
+        shop.report_variant(wine, wine.variants[0])
+        assert shop.offers() == shop.best_prices()
