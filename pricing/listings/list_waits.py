@@ -87,13 +87,15 @@ def begin(
     `before` has its listings as they were, by system ID. `awaited` are the system IDs of variations of which only the
     list can tell whether they are on sale.
     """
-    if not early_readings.select_shops_with_list().filter(merchant=merchant).exists():
+    shop = early_readings.select_shops_with_list().filter(merchant=merchant).only("checked_at").first()
+    if shop is None:
         _select(merchant, before).delete()  # the webhook has replaced a price that may still wait
         return
 
     sent = [*certain, *doubted]
     late = {price.system_id for price in sent if _is_late(price, before)}
     system_ids = before.keys() | {price.system_id for price in sent}
+    system_ids -= _find_superseded(shop, certain, before)
     after = shop_products.load_by_system_id(merchant.pk, system_ids)
     appearances = _describe_webhook(after, certain, doubted)
 
@@ -111,6 +113,12 @@ def begin(
     state.expect_row([after[wait.system_id] for wait in begun if wait.system_id in after])
     if any(wait.is_urgent for wait in begun):
         early_readings.ask_for_list(merchant, now=now)
+
+
+def _find_superseded(shop: PriceSource, prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> set[str]:
+    """Returns the late products that no list can have overtaken, since we have read none. They leave no doubt."""
+    since_last_list = [price for price in prices if shop.checked_at and price.occurred_at > shop.checked_at]
+    return {price.system_id for price in since_last_list if _is_late(price, listings)}
 
 
 def _describe_webhook(

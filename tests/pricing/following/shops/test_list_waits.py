@@ -164,3 +164,14 @@ def test_a_product_that_was_restored_before_its_deletion_reached_us_stays(site):
         shop.report_deletion(wine)
         shop.report_restoring(wine)
     assert shop.offers() == {BOTTLE: 30}
+
+
+def test_a_webhook_that_only_another_has_overtaken_causes_no_reading(site):
+    shop = followed(site, wine := simple(11, 1, 30), system=ShopifyShop)
+    earlier = shop.document(wine)
+    sent_at = {"X-Shopify-Triggered-At": timezone.now().isoformat()}
+    reprice(shop, wine, 25)
+    readings = len(published(CHECK_SOURCE))
+    shop.send("products/update", earlier, **sent_at)
+    shop.pass_minutes(5)
+    assert (shop.offers(), len(published(CHECK_SOURCE))) == ({BOTTLE: 25}, readings)
