@@ -200,10 +200,16 @@ def _find_outdated(file: CatalogueFile, listed: Mapping[str, Appearance]) -> set
 
 
 def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
-    """Ends the waits of the rows that `drop_outdated` has let through, unless their listings have newer data."""
+    """Ends the waits of the rows that `drop_outdated` has let through, unless their listings have newer data.
+
+    The row of an export ends no wait, but replaces the price that waits.
+    """
+    recorded = [row.system_id for row in rows if row.system_id and not _is_late(row, listings)]
+    waits = _select(file.merchant, recorded).filter(began_at__lte=file.as_of)
     if file.is_shop_list:
-        recorded = [row.system_id for row in rows if not _is_late(row, listings)]
-        _select(file.merchant, recorded).filter(began_at__lte=file.as_of).delete()
+        waits.delete()
+    elif file.is_shop_export:
+        waits.update(entered_price=None)
 
 
 def finish_list(

@@ -175,3 +175,14 @@ def test_a_webhook_that_only_another_has_overtaken_causes_no_reading(site):
     shop.send("products/update", earlier, **sent_at)
     shop.pass_minutes(5)
     assert (shop.offers(), len(published(CHECK_SOURCE))) == ({BOTTLE: 25}, readings)
+
+
+def test_a_waiting_price_does_not_bring_back_what_a_newer_export_has_sold_out(site):
+    shop = followed(site, simple(12, 2, 40))
+    with shop.failing_list(403):
+        shop.products.append(wine := simple(11, 1, 30))
+        shop.report_product(wine)
+        wine.variants[0].stock = 0
+        shop.send_export()
+        shop.pass_minutes(30)
+    assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
