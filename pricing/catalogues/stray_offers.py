@@ -14,14 +14,17 @@ from django.db import transaction
 from jobs.lib.database import fetch_tuples
 from pricing.catalogues import leases
 from pricing.listings.services import MISSING_REASON
-from pricing.models import CatalogueFile
+from pricing.models import CatalogueFile, SigningSecret
 from pricing.offers.services import lapse_offers
 
-# Only wines that a product of the shop is or has been: its merchant may send other prices to the API.
+# Only wines that a product of the shop is or has been, and no offer that its merchant may have sent to the API. The
+# hour allows for the merchant's clock, and for requests whose arrival is not recorded.
 STRAY_OFFERS = """
 WITH unlisted AS MATERIALIZED (
     SELECT wine_id, terms FROM pricing_anyoffer
-    WHERE merchant_id = %(merchant)s AND withdrawn_at IS NULL AND seen_at < %(as_of)s
+    WHERE merchant_id = %(merchant)s AND withdrawn_at IS NULL AND seen_at < %(as_of)s AND seen_at > ALL (
+        SELECT last_at + interval '1 hour' FROM pricing_shoprhythm WHERE merchant_id = %(merchant)s AND system = %(api)s
+    )
     EXCEPT
     SELECT wine_id, terms FROM pricing_listing WHERE merchant_id = %(merchant)s AND price IS NOT NULL
 )
@@ -37,7 +40,8 @@ WHERE EXISTS (
 
 def lapse(file: CatalogueFile, *, now: datetime) -> None:
     by_terms = defaultdict(list)
-    for wine_id, terms in fetch_tuples(STRAY_OFFERS, {"merchant": file.merchant_id, "as_of": file.as_of}):
+    parameters = {"merchant": file.merchant_id, "as_of": file.as_of, "api": SigningSecret.Kind.STANDARD.value}
+    for wine_id, terms in fetch_tuples(STRAY_OFFERS, parameters):
         by_terms[terms].append(wine_id)
 
     for terms, wine_ids in by_terms.items():

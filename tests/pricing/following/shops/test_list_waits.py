@@ -8,12 +8,14 @@ from django.utils import timezone
 
 from jobs.testing import published
 from pricing.events import CHECK_SOURCE
+from pricing.feeds import arrivals
 from pricing.following.sources import services
 from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.released.upgraded_site import send_price
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 BOTTLE = ShopWine(1)
@@ -186,3 +188,15 @@ def test_a_waiting_price_does_not_bring_back_what_a_newer_export_has_sold_out(si
         shop.send_export()
         shop.pass_minutes(30)
     assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
+
+
+@pytest.mark.parametrize(("days_ago", "stays"), [(0, True), (2, False)])
+def test_a_list_leaves_the_last_vintage_of_its_product_if_the_api_may_have_sent_it(site, days_ago, stays):
+    shop = followed(site, wine := simple(11, 1, 30))
+    last_vintage = Listing.objects.get().wine_id
+    wine.year = 2020
+    shop.check()
+    send_price(shop.merchant.pk, last_vintage, 35)
+    arrivals.record_arrival(merchant=shop.merchant, system=arrivals.API, now=timezone.now() - timedelta(days=days_ago))
+    shop.check()
+    assert (BOTTLE in shop.offers()) == stays
