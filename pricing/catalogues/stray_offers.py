@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from datetime import datetime
 
+from django.conf import settings
 from django.db import transaction
 
 from jobs.lib.database import fetch_tuples
@@ -45,13 +46,13 @@ def lapse(file: CatalogueFile, *, now: datetime) -> None:
         by_terms[terms].append(wine_id)
 
     for terms, wine_ids in by_terms.items():
-        with transaction.atomic():
-            leases.renew(file)
-            lapse_offers(
-                merchant=file.merchant,
-                wine_ids=wine_ids,
-                terms=terms,
-                seen_before=file.as_of,
-                why=MISSING_REASON,
-                now=now,
-            )
+        for start in range(0, len(wine_ids), settings.CATALOGUE_CHUNK):
+            _lapse_chunk(file, wine_ids[start : start + settings.CATALOGUE_CHUNK], terms, now)
+
+
+def _lapse_chunk(file: CatalogueFile, wine_ids: list[str], terms: str, now: datetime) -> None:
+    with transaction.atomic():
+        leases.renew(file)
+        lapse_offers(
+            merchant=file.merchant, wine_ids=wine_ids, terms=terms, seen_before=file.as_of, why=MISSING_REASON, now=now
+        )

@@ -6,6 +6,7 @@ from decimal import Decimal
 import pytest
 from django.utils import timezone
 
+from jobs.lib.database import fetch_value
 from jobs.testing import published
 from pricing.events import CHECK_SOURCE
 from pricing.feeds import arrivals
@@ -200,3 +201,16 @@ def test_a_list_leaves_the_last_vintage_of_its_product_if_the_api_may_have_sent_
     arrivals.record_arrival(merchant=shop.merchant, system=arrivals.API, now=timezone.now() - timedelta(days=days_ago))
     shop.check()
     assert (BOTTLE in shop.offers()) == stays
+
+
+@pytest.mark.expensive
+def test_stray_offers_end_in_chunks(site, settings):
+    shop = followed(site, *(simple(10 + number, number, 30) for number in range(1, 4)))
+    for product in shop.products:
+        product.year = 2020
+    shop.check()
+    AnyOffer.objects.update(withdrawn_at=None)
+    settings.CATALOGUE_CHUNK = 2
+    shop.check()
+    transactions = fetch_value("SELECT count(DISTINCT xmin::text) FROM pricing_anyoffer WHERE withdrawn_at IS NOT NULL")
+    assert (shop.offers(), transactions) == (shop.best_prices(), 2)
