@@ -29,6 +29,7 @@ from pricing.catalogues import (
     completeness,
     corrected_columns,
     diff,
+    inferred_tax,
     leases,
     missing_rows,
     report,
@@ -522,6 +523,7 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         missing_rows.review(file, now=now)
     if file.is_shop_list and file.is_complete:
         stray_offers.lapse(file, now=now)
+        inferred_tax.correct(file)
     with transaction.atomic():
         leases.renew(file)
         if file.is_complete:

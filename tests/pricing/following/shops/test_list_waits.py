@@ -11,7 +11,7 @@ from jobs.testing import published
 from pricing.events import CHECK_SOURCE
 from pricing.feeds import arrivals
 from pricing.following.sources import services
-from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, PriceSource
+from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Merchant, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.shopify import ShopifyShop
@@ -214,3 +214,31 @@ def test_stray_offers_end_in_chunks(site, settings):
     shop.check()
     transactions = fetch_value("SELECT count(DISTINCT xmin::text) FROM pricing_anyoffer WHERE withdrawn_at IS NOT NULL")
     assert (shop.offers(), transactions) == (shop.best_prices(), 2)
+
+
+@pytest.mark.parametrize("reported", ["this wine", "another wine"])
+def test_a_list_takes_back_a_false_without_vat_once_a_wine_shows_its_entered_price(site, reported):
+    shop = followed(site, wine := simple(11, 1, "61.20"), other := simple(12, 2, 40))
+    Listing.objects.filter(price="61.20").update(entered_price=71)  # a waiting price, and then a sale in the list
+    AnyOffer.objects.filter(price_usd="61.20").update(tax="excluded")
+    if reported == "another wine":
+        reprice(shop, other, 42)
+    else:
+        shop.report_product(wine)
+    shop.pass_minutes(15)
+    assert list(AnyOffer.objects.values_list("tax", flat=True)) == ["", ""]
+
+
+@pytest.mark.parametrize(
+    ("options", "stated_in"),
+    [({"tax_factor": 1 / Decimal("1.2")}, None), ({"suffix": "ex VAT"}, None), ({}, Merchant), ({}, CatalogueSettings)],
+)
+def test_a_list_leaves_a_true_without_vat(site, options, stated_in):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30), simple(12, 2, 48)], **options)
+    CatalogueSettings.objects.create(merchant=shop.merchant)
+    if stated_in:
+        stated_in.objects.update(tax="excluded")
+    shop.follow()
+    reprice(shop, wine, 36)
+    shop.check()
+    assert AnyOffer.objects.get(price_usd=shop.shown(Decimal(36))).tax == "excluded"
