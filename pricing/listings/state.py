@@ -133,12 +133,14 @@ def is_other_wine(listed: ListingDetails, listing: Listing) -> bool:
 def contradicts(listed: ListingDetails, listing: Listing) -> bool:
     """Returns whether new details are surely another wine's.
 
-    A vintage or size that one side lacks is no sign of that: a variation's webhook lacks its product's attributes.
+    A typo is no sign of that. Nor is a vintage or size that only one side has, outside its title: a variation's webhook
+    lacks the attributes of its product.
     """
     stored = listing_details(listing)
-    if None in (listed.vintage, stored.vintage):
+    new_title, old_title = read_listing(listed.title), read_listing(stored.title)
+    if None in (listed.vintage, stored.vintage) and new_title.vintage == old_title.vintage:
         listed = replace(listed, vintage=stored.vintage)
-    if None in (listed.packing, stored.packing):
+    if None in (listed.packing, stored.packing) and new_title.packing == old_title.packing:
         listed = replace(listed, packing=stored.packing)
     if differ_by_typo(listed.name, stored.name):
         listed = replace(listed, name=stored.name)

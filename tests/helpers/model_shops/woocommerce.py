@@ -29,6 +29,7 @@ class WooCommerceShop(ModelShop):
     def __init__(self, site, products: list[Product], *, tax_factor: Decimal | str = "1", suffix: str = "") -> None:
         super().__init__(site, products)
         self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
+        self.listed_attributes: list[dict] = []  # of each product in its list
 
     def shown(self, entered: Decimal) -> Decimal:
         return (entered * self.tax_factor).quantize(Decimal("0.01"), ROUND_HALF_UP)
@@ -84,6 +85,7 @@ class WooCommerceShop(ModelShop):
             "permalink": self.permalink(product, variant),
             "prices": {"price": cents, "currency_code": "USD", "currency_minor_unit": 2},
             "price_html": self.price_html(variant),
+            "attributes": self.listed_attributes,
             "is_purchasable": True,
             "is_in_stock": product.stock_of(variant) > 0,
         }

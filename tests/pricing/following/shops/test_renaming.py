@@ -1,6 +1,7 @@
 """Variations follow their product's name, and no price passes from one wine to another."""
 
 from decimal import Decimal
+from itertools import permutations
 
 import pytest
 
@@ -10,9 +11,10 @@ from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductTexts
 from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
 from pricing.following.shops.woocommerce.terms import read_price_range
+from pricing.listings import state
 from pricing.listings.typos import differ_by_typo
-from pricing.models import AnyOffer
-from pricing.names.listed import PricePair
+from pricing.models import AnyOffer, Listing, Merchant
+from pricing.names.listed import PricePair, read_listing
 from tests.helpers.model_shops.products import ShopWine, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
@@ -71,6 +73,20 @@ def test_a_typo_is_one_slip_in_a_long_word(one, other, expected):
     assert differ_by_typo(one, other) == differ_by_typo(other, one) == expected
 
 
+@pytest.mark.parametrize(
+    ("title", "attributes", "expected"),
+    [
+        ("Lafarge Volnay", {"size": "Magnum", "vintage": "2016"}, False),
+        ("Lafarge Volnay Magnum", {}, True),
+        ("Lafarge Volnay 2016", {}, True),
+    ],
+)
+def test_a_size_or_vintage_that_only_one_side_has_counts_in_its_title(title, attributes, expected):
+    for old, new in permutations([read_listing("Lafarge Volnay"), read_listing(title, **attributes)]):
+        listing = Listing(merchant=Merchant(name="Harbour Wines"), **state.detail_values(old))
+        assert state.contradicts(new, listing) == expected
+
+
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 class TestInAShop:
@@ -124,8 +140,10 @@ class TestInAShop:
 
     def test_a_doubted_variation_that_lacks_the_vintage_of_the_list_keeps_its_offer(self, site):
         shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)], tax_factor="1.2")
+        wine.draft_name = "Domaine Essai Cuvée 1"
+        shop.listed_attributes = [{"name": "Vintage", "terms": [{"name": "2019"}]}]
         shop.follow()
-        shop.has_location, wine.draft_name = False, "Domaine Essai Cuvée 1"
+        shop.has_location = False
         shop.report_variant(wine, wine.variants[0])
         assert shop.offers() == shop.best_prices()
 
