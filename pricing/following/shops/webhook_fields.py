@@ -59,7 +59,8 @@ class ProductFamily:
     shares_stock: bool = False
     variations: frozenset[str] | None = None
     texts: ProductTexts | None = None
-    price_range: tuple[Decimal, ...] = ()  # what a variable product displays: one price, or the lowest and the highest
+    # What a variable product displays: one price, or the lowest and the highest. None without `price_html`.
+    price_range: tuple[Decimal, ...] | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -38,6 +38,7 @@ class _ProductChange(NamedTuple):
     texts: Texts
     waiting: Mapping[str, Decimal]  # entered prices that wait for the list
     confirmed: set[str]  # by the product's price range
+    is_first: bool  # no earlier webhook has told us the product's attributes
 
 
 class _Variation(NamedTuple):
@@ -141,6 +142,7 @@ def _is_unknown_to_list(merchant: Merchant, product: VariableProduct, listing: L
 
 def _apply_product(product: VariableProduct, family: ProductFamily, update: ShopUpdate, texts: Texts) -> ShopUpdate:
     """Adds the prices of the variations that are affected by a change of their product."""
+    is_first = product.source_id not in texts
     if family.texts:
         _rename(texts, product, family.texts)
     system_ids = {*product.variations, *(family.variations or ())}  # with those that it has just removed
@@ -149,7 +151,7 @@ def _apply_product(product: VariableProduct, family: ProductFamily, update: Shop
     listings = shop_products.load_by_system_id(product.merchant_id, system_ids)
     waiting = list_waits.waiting_prices(product.merchant, listings.keys())
     confirmed = _find_confirmed(product, family, listings, waiting)
-    change = _ProductChange(product, family, update.occurred_at, texts, waiting, confirmed)
+    change = _ProductChange(product, family, update.occurred_at, texts, waiting, confirmed, is_first)
     variations = [_follow_product(change, system_id, listing) for system_id, listing in sorted(listings.items())]
 
     prices = [variation.price for variation in variations if variation.is_affected]
@@ -173,7 +175,7 @@ def _follow_product(change: _ProductChange, system_id: str, listing: Listing) ->
 
     variation = _stored_variation(system_id, listing, price, change.at, is_waiting=is_waiting)
     variation = _complete(variation, texts.get(system_id), texts.get(product.source_id))
-    if price and _is_other_wine(variation, listing, family, texts):
+    if price and _is_other_wine(change, variation, listing):
         is_own_price = system_id in change.confirmed or listing.title.startswith(renaming.UNNAMED)
         is_known = is_own_price and system_id in texts
         variation = _as_other_wine(variation, listing, change.at, is_known=is_known)
@@ -206,6 +208,9 @@ def _find_confirmed(
     product: VariableProduct, family: ProductFamily, listings: Mapping[str, Listing], waiting: Mapping[str, Decimal]
 ) -> set[str]:
     """Returns the variations whose last prices the product's webhook confirms. Its range includes sold-out ones."""
+    if family.price_range is None and not early_readings.has_list(product.merchant):
+        return set(listings)  # WooCommerce itself sends `price_html`. Without it, prices count as they are
+
     prices = {}
     for system_id in sorted(listings.keys() & product.variations.keys()):
         listing = listings[system_id]
@@ -215,13 +220,19 @@ def _find_confirmed(
             prices[system_id] = PricePair(entered=Decimal(last_price))
         elif known.entered or known.shown:
             prices[system_id] = known
-    return renaming.find_confirmed(prices, family.price_range)
+    return renaming.find_confirmed(prices, family.price_range or ())
 
 
-def _is_other_wine(variation: ListedPrice, listing: Listing, family: ProductFamily, texts: Texts) -> bool:
+def _is_other_wine(change: _ProductChange, variation: ListedPrice, listing: Listing) -> bool:
+    own = change.texts.get(variation.system_id)
+    if own and change.is_first:
+        by_itself, _ = describe(own)
+        if not state.is_other_wine(state.keep_suffix(by_itself, variation.listed), listing):
+            return False  # the product's attributes only complete it
+
     listed = variation.listed
-    if family.texts and variation.system_id not in texts:
-        listed = renaming.guess_details(listed, family.texts.title)
+    if own is None and change.family.texts:
+        listed = renaming.guess_details(listed, change.family.texts.title)
     return state.contradicts(listed, listing)
 
 

@@ -139,7 +139,7 @@ def _family(
         in_stock=product.get("stock_status") != "outofstock",
         shares_stock=product.get("manage_stock") is True,
         variations=ids,
-        price_range=read_price_range(get_text(product, "price_html")) if ids else (),
+        price_range=read_price_range(get_text(product, "price_html")) if ids and "price_html" in product else None,
         texts=texts,
     )
 

@@ -204,10 +204,11 @@ def send(db):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("order", [(0, 1, 2), (1, 0, 2), (2, 1, 0)])
-def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order):
+@pytest.mark.parametrize("displayed", [{}, {"price_html": "Sign in to see the price"}])
+def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order, displayed):
     documents = MAGNUMS.as_webhooks()
     for place in order:
-        send(documents[place], manage_stock=True, stock_quantity=4)
+        send(documents[place], manage_stock=True, stock_quantity=4, **displayed)
     assert on_offer() == [(2021, 1500, ""), (2021, 1500, "case_3")]
     assert set(Listing.objects.values_list("producer", "quantity")) == {("Keller", 4)}
     assert send(documents[0]) == []
