@@ -33,6 +33,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.tasks import cancel
 from jobs.tasks.api import task
 from jobs.testing import run_job, run_pending
+from pricing.catalogues import importer
 from pricing.corrections.services import undo
 from pricing.freshness.lapses import is_warned, senders_with_offers
 from pricing.history.rebuilding import compare_with_log
@@ -40,10 +41,12 @@ from pricing.models import (
     Correction,
     DailyPrice,
     Listing,
+    ListWait,
     Merchant,
     MissingRow,
     Offer,
     PriceHistory,
+    PriceSource,
     SigningSecret,
     SpecialOffer,
     Wine,
@@ -54,7 +57,11 @@ from security.encryption import unseal
 from tests.helpers import database_clock, databases
 from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
+from tests.helpers.catalogues.stages import OneAfterTheOther
+from tests.helpers.model_shops.woocommerce import LIST
+from tests.helpers.pictures.shop import Shop
 from tests.helpers.released.upgraded_site import ALICE, PERSON, send_price, set_clock
+from tests.helpers.sources.servers import site
 from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
@@ -65,6 +72,7 @@ from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
 from winecellar.purchases.models import Purchase
 from winecellar.upgrades import CONVERSIONS
 
+__all__ = ["site"]
 pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 BOB = "bob@mailbox.example"
 CHARLIE = "charlie@mailbox.example"
@@ -764,3 +772,50 @@ def test_its_pasted_pages_keep_their_prices_beside_a_longer_title_a_stock_and_a_
     for alert_id, price in ((86, "$42.00"), (87, "$31.00")):
         alert = Alert.objects.get(pk=alert_id)
         assert price in signed_in(alert.user.email).get(f"/wines/{alert.wine_id}").text
+
+
+@pytest.fixture
+def quayside(upgraded: Values, site: Shop, monkeypatch: pytest.MonkeyPatch) -> Shop:
+    """Moves the followed shop to a server without a list, and keeps its check within the test's transaction."""
+    PriceSource.objects.update(address=site.url(""), url=site.url("/wp-json/wc/store/v1/products"))
+    monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
+    monkeypatch.setattr(connection, "close", lambda: None)
+    return site
+
+
+def listed_product(product_id: int, price: int, *, in_stock: bool = True) -> dict[str, Any]:
+    return {
+        "id": product_id,
+        "type": "simple",
+        "name": Listing.objects.get(system_id=f"woocommerce/{product_id}").title,
+        "prices": {"price": str(price * 100), "currency_code": "USD", "currency_minor_unit": 2},
+        "is_in_stock": in_stock,
+    }
+
+
+@pytest.mark.parametrize("upgraded", ["7e3a12c6"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_six_waiting_deliveries_give_two_emails_while_its_shop_has_no_list(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 6
+    assert collect_emails() == [(CHARLIE, "$66"), (NOOR, "$33")]
+    assert not Delivery.objects.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["7e3a12c6"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_waiting_price_gives_a_third_email_when_the_list_answers(upgraded: Values, quayside: Shop) -> None:
+    products = [
+        listed_product(101, 30),
+        listed_product(102, 24, in_stock=False),
+        listed_product(103, 42),
+        listed_product(104, 66),
+    ]
+    quayside.shows(
+        f"{LIST}&catalog_visibility=catalog", json.dumps(products).encode(), headers={"X-WP-TotalPages": "1"}
+    )
+
+    assert collect_emails() == [(CHARLIE, "$66"), (JONAS, "$42"), (NOOR, "$33")]
+    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8165", withdrawn_at=None)
+    assert sorted(offers.values_list("price_usd", flat=True)) == [30, 42, 66]
+    assert not Delivery.objects.exists()
+    assert not ListWait.objects.exists()
