@@ -191,7 +191,7 @@ def test_a_waiting_price_does_not_bring_back_what_a_newer_export_has_sold_out(si
     assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
 
 
-@pytest.mark.parametrize(("days_ago", "stays"), [(0, True), (2, False)])
+@pytest.mark.parametrize(("days_ago", "stays"), [(0, True), pytest.param(2, False, marks=pytest.mark.expensive)])
 def test_a_list_leaves_the_last_vintage_of_its_product_if_the_api_may_have_sent_it(site, days_ago, stays):
     shop = followed(site, wine := simple(11, 1, 30))
     last_vintage = Listing.objects.get().wine_id
@@ -216,7 +216,7 @@ def test_stray_offers_end_in_chunks(site, settings):
     assert (shop.offers(), transactions) == (shop.best_prices(), 2)
 
 
-@pytest.mark.parametrize("reported", ["this wine", "another wine"])
+@pytest.mark.parametrize("reported", [pytest.param("this wine", marks=pytest.mark.expensive), "another wine"])
 def test_a_list_takes_back_a_false_without_vat_once_a_wine_shows_its_entered_price(site, reported):
     shop = followed(site, wine := simple(11, 1, "61.20"), other := simple(12, 2, 40))
     Listing.objects.filter(price="61.20").update(entered_price=71)  # a waiting price, and then a sale in the list
