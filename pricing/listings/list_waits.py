@@ -167,6 +167,19 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
 
 
+def note_restoring(merchant: Merchant, doubted: Sequence[ListedPrice]) -> None:
+    """Lets the list answer with a restored product's earlier price, if that is the entered one with VAT.
+
+    After any other webhook that could be a cached price from before a cut, but nobody reprices a product in the bin.
+    """
+    restored = {price.system_id: Appearance.of_price(price, is_entered=True) for price in doubted}
+    waits = list(_load(merchant, restored).values())
+    for wait in waits:
+        new = restored[wait.system_id]
+        wait.replaced = [old.as_json() for old in _list_replaced(wait) if not new.may_appear_as(old)]
+    _save(waits)
+
+
 def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime) -> bool:
     """Returns whether we believe a list that shows the product like this."""
     if read_at < wait.began_at:

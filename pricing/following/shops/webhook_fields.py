@@ -78,6 +78,7 @@ class ShopUpdate:
     family: ProductFamily | None = None
     handle: str = ""  # of a Shopify product, if the webhook has all its variants
     awaited: frozenset[str] = frozenset()  # variations of which only the shop's list can tell whether they are on sale
+    is_restored: bool = False  # from WooCommerce's bin
 
 
 def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:

@@ -122,6 +122,8 @@ def record_update(
             awaited=update.awaited,
             now=now,
         )
+        if update.is_restored:
+            list_waits.note_restoring(merchant, settled.doubted)
     results = [result for result in results if result.source_id not in doubted]
     results += [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted]
     system_ids = {source_id: system_id for system_id, source_id in source_ids.items()}

@@ -81,7 +81,9 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     listed_price = _with_displayed_price(listed_price, product)
     if not (is_sold and is_price_clear):
         listed_price = replace(listed_price, price=None)
-    return ShopUpdate([listed_price], removed=None, occurred_at=occurred_at, family=family)
+    return ShopUpdate(
+        [listed_price], removed=None, occurred_at=occurred_at, family=family, is_restored=topic == RESTORED
+    )
 
 
 def _with_displayed_price(sent: ListedPrice, product: dict[str, Any]) -> ListedPrice:

@@ -242,3 +242,11 @@ def test_a_list_leaves_a_true_without_vat(site, options, stated_in):
     reprice(shop, wine, 36)
     shop.check()
     assert AnyOffer.objects.get(price_usd=shop.shown(Decimal(36))).tax == "excluded"
+
+
+def test_a_product_that_is_restored_without_its_vat_returns_with_the_next_list(site):
+    shop = followed(site, wine := simple(11, 1, 25), tax_factor="1.2")
+    shop.report_deletion(wine)
+    shop.report_restoring(wine)
+    shop.settle()
+    assert shop.offers() == {BOTTLE: 30}
