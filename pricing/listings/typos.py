@@ -1,5 +1,7 @@
 """Recognises that a shop has only corrected the spelling of a product's name. Pure."""
 
+from rapidfuzz.distance import OSA
+
 SHORTEST_WORD = 5  # in a shorter one, a letter often makes another wine: “VII” and “VIII”
 
 
@@ -14,12 +16,4 @@ def differ_by_typo(one: str, other: str) -> bool:
 
     shorter, longer = sorted(changed[0], key=len)
     are_long_words = len(shorter) >= SHORTEST_WORD and shorter.isalpha() and longer.isalpha()
-    return are_long_words and _is_one_slip(shorter, longer)
-
-
-def _is_one_slip(shorter: str, longer: str) -> bool:
-    at = next(index for index, letter in enumerate(longer) if shorter[index : index + 1] != letter)
-    is_missing = shorter[at:] == longer[at + 1 :]
-    is_wrong = shorter[at + 1 :] == longer[at + 1 :]
-    is_swapped = shorter[at:] == longer[at : at + 2][::-1] + longer[at + 2 :]
-    return is_missing or is_wrong or is_swapped
+    return are_long_words and OSA.distance(shorter, longer) == 1

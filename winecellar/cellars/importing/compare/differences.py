@@ -254,8 +254,9 @@ def _keep_line_breaks(details: BottleDetails, row: HeldRow) -> BottleDetails:
 
 def _is_like_a_value(note: str) -> bool:
     """Returns whether a spreadsheet may rewrite a note, as it makes a date of “9/10” and “TRUE” of “true”."""
-    has_letters = any(character.isalpha() for character in note)
-    return note.casefold() in ("true", "false") if has_letters else bool(note)
+    if note.casefold() in ("true", "false"):
+        return True
+    return bool(note) and not any(character.isalpha() for character in note)
 
 
 def _was_misnamed(row: HeldRow, details: BottleDetails, parsed: ParsedFile) -> bool:
