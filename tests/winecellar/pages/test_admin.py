@@ -67,3 +67,11 @@ def test_alerts_decisions_and_emails_are_read_only(charlie: Client) -> None:
             assert charlie.post(f"/admin/alerts/{name}/{pk}/change/", {"state": "paused"}).status_code == 403
             assert charlie.post(f"/admin/alerts/{name}/{pk}/delete/", {"post": "yes"}).status_code == 403
     assert Alert.objects.get().state == "armed"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("path", "listed"), [("/admin/", "app_list"), ("/admin/accounts/user/", "available_apps")])
+def test_the_index_and_the_sidebar_list_the_queue_first(charlie: Client, path: str, listed: str) -> None:
+    first, *others = [str(app["name"]) for app in charlie.get(path).context[listed]]
+    assert first == "Queue"
+    assert others == sorted(others, key=str.lower)
