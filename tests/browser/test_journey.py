@@ -18,6 +18,7 @@ PASSWORD = "bottles-under-the-stairs"
 # Nobody else's alerts or prices meet these in this run.
 WINES = {True: ("wn_4406", "mch_082"), False: ("wn_4408", "mch_082")}
 VISITORS_WINE = ("wn_4422", "mch_082")
+NEWCOMERS_WINE = ("wn_4428", "mch_082")
 PROMISE = "Alert active. We check prices continuously; alerts arrive within 5 minutes of a price change."
 PHONE = {"width": 390, "height": 844}
 
@@ -39,6 +40,10 @@ class Person:
         link, button = (main.get_by_role(role, name=name, exact=exact) for role in ("link", "button"))
         with self.page.expect_navigation():
             button.or_(link).first.click()
+        self.sees_no_error()
+
+    def sees_no_error(self) -> None:
+        assert self.page.locator(".error, .wrong").all_inner_texts() == [], self.page.url
 
     def opens_next_mail(self) -> None:
         """The mail that comes next, in a mail reader."""
@@ -54,7 +59,15 @@ class Person:
         """The link of the open mail whose address has this in it."""
         address = self.page.locator(f"pre a[href*='{part}']").first.get_attribute("href")
         assert address is not None
-        self.page.goto(address)
+        answer = self.page.goto(address)
+        assert answer is not None
+        assert answer.ok, address
+        self.sees_no_error()
+
+    def enters_account(self, button: str) -> None:
+        self.page.get_by_label("Email").fill(self.address)
+        self.page.locator("input[type=password]").fill(PASSWORD)
+        self.clicks(button)
 
     def reloads_until(self, text: str) -> None:
         def there() -> bool:
@@ -62,6 +75,39 @@ class Person:
             return text in self.page.locator("main").inner_text()
 
         wait_until(there, what=f"“{text}” on {self.page.url}")
+
+
+def test_a_newcomer_who_reads_emails_on_a_phone_sees_no_error_up_to_the_first_alert(visit: Visit, site: Site) -> None:
+    wine_id, merchant_id = NEWCOMERS_WINE
+    target = (site.price_now(wine_id, merchant_id) * Decimal("0.8")).quantize(Decimal(1))
+    name = f"nina-{secrets.token_hex(3)}"
+    laptop, phone = Person(visit(), site, name), Person(visit(viewport=PHONE), site, name)
+
+    laptop.page.goto("/sign-up")
+    laptop.enters_account("Sign up")
+    phone.opens_next_mail()
+    phone.follows("/confirm-address/")
+    phone.clicks("Confirm email address")
+    phone.sees(f"{phone.address} is confirmed.")
+
+    laptop.page.goto("/sign-in")
+    laptop.enters_account("Sign in")
+    laptop.page.goto(f"/wines/{wine_id}")
+    laptop.page.get_by_label("Your price").fill(str(target))
+    laptop.clicks("Create alert")
+    laptop.reloads_until(PROMISE)
+
+    site.merchant_sends(merchant_id, wine_id, target)
+    phone.opens_next_mail()
+    expect(phone.page.locator("h1")).to_contain_text(f"${target}")
+    phone.follows("/unsubscribe/")
+    phone.clicks("Unsubscribe")
+    phone.sees("The alert is paused.")
+
+    phone.opens_mail_again()
+    phone.follows("/alerts/")
+    phone.enters_account("Sign in")
+    phone.sees("Email sent")
 
 
 @pytest.mark.expensive
@@ -76,9 +122,7 @@ def test_from_signing_up_to_the_end_of_an_alert(visit: Visit, site: Site, script
     # Signing up.
     me.page.goto("/sign-in")
     me.clicks("Sign up")
-    me.page.get_by_label("Email").fill(me.address)
-    me.page.locator("input[type=password]").fill(PASSWORD)
-    me.clicks("Sign up")
+    me.enters_account("Sign up")
     me.sees("mail")
 
     # The email's link shows a button that confirms the address; then they are signed in.

@@ -17,7 +17,6 @@ from django.db import IntegrityError, transaction
 from django.http import HttpRequest, HttpResponse
 from django.urls import reverse
 from django.utils import timezone
-from django.utils.http import urlencode
 
 from security import rate_limits
 from security.encryption import seal, unseal
@@ -180,7 +179,7 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
             return unseal(sealed_path).decode()
         if self.request.user.is_authenticated:
             return reverse("channel-review")
-        return f"{reverse('account_login')}?{urlencode({'next': reverse('alerts')})}"
+        return reverse("alerts")  # not the sign-in page, which SignedOutFormMiddleware would take for a refusal
 
     def get_password_change_redirect_url(self, request: HttpRequest) -> str:
         """Returns the page to review channels and the feed link, which redirects to the account if there are none."""

@@ -53,7 +53,9 @@ def test_in_another_browser_the_link_only_confirms(stranger: Client) -> None:
     sign_up(stranger)
     (message,) = mails()
     elsewhere = Client()
-    elsewhere.post(link_in(message))
+    confirmed = elsewhere.post(link_in(message), follow=True)
+    assert confirmed.redirect_chain[-1][0] == "/sign-in?next=/alerts"
+    assert [shown.level_tag for shown in confirmed.context["messages"]] == ["success"]
     assert "_auth_user_id" not in elsewhere.session
     assert User.objects.get().address_is_confirmed
 
