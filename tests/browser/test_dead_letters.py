@@ -226,3 +226,20 @@ def test_a_page_of_dead_letters_has_no_fault(by: By, site: Site, path: str) -> N
     rhea = by("rhea")
     rhea.opens(KINDS + path.format(letter=dead_letter_id(site)))
     assert faults(rhea.page) == []
+
+
+def test_a_running_redrive_is_stopped_by_keyboard(by: By, site: Site) -> None:
+    rhea = by("rhea")
+    rhea.opens(f"{KINDS}decide/readapt/?subscription=analytics-rollup")
+    rhea.decides("Re-adapt and redrive", "slowly", Dead_letters_per_second="1")
+    rhea.main.get_by_label("Reason").focus()
+    rhea.page.keyboard.type("wrong ")
+
+    progress = rhea.main.locator("strong").first
+    expect(progress).not_to_have_text(progress.inner_text())
+    expect(rhea.main.get_by_label("Reason")).to_be_focused()
+
+    rhea.page.keyboard.type("adapter")
+    rhea.page.keyboard.press("Enter")
+    rhea.sees("Stopped at")
+    assert site.ask("SELECT count(*) FROM jobs_audit WHERE note = 'wrong adapter'") == 1

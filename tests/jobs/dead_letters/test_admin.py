@@ -616,7 +616,8 @@ def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) 
     answer = decide(client, "redrive", subscription="search-index")
     run = Redrive.objects.get()
     assert "3 dead letters: 3 not sent yet" in answer.content.decode()
-    assert 'http-equiv="refresh"' in answer.content.decode()
+    assert "jobs/redrive.js" in answer.text
+    assert "http-equiv" not in answer.text, "a reload would empty the form that stops it"
     assert "Stop redrive" not in text(dora, f"/admin/jobs/redrive/{run.pk}/change/")
     assert dora.post(f"/admin/jobs/redrive/{run.pk}/stop/").status_code == 403
     assert "The redrive is stopping" in client.post(f"/admin/jobs/redrive/{run.pk}/stop/", follow=True).content.decode()
