@@ -5,6 +5,7 @@ from datetime import timedelta
 from io import StringIO
 
 import pytest
+from django.core.management import call_command
 from django.db.models import F
 from django.utils import timezone
 from rich.console import Console
@@ -17,7 +18,7 @@ from tests.helpers.cast import merchant
 from tests.helpers.jobs.queue import make_visible
 from winecellar.demo.incident import broken_release
 from winecellar.demo.incident.broken_release import BROKEN
-from winecellar.demo.incident.walkthrough import FAILING, Walkthrough
+from winecellar.demo.incident.walkthrough import FAILING, SELECTED, Walkthrough
 from winecellar.demo.report.terminal import TerminalOutput
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events]
@@ -61,3 +62,69 @@ def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.Monkey
     assert f"{dead_letters:,} dead letters need a decision" in text
     assert f"0 of {dead_letters:,} can be sent" in text
     assert f"{solved:,} of {dead_letters:,} can be sent" in text
+    assert f"The price history has {messages - BROKEN} of the {messages} prices." in text
+
+
+def decide(action: str, *options: str) -> None:
+    call_command("dead_letters", action, *options, "--by", "a reader", "--note", "trying it", stdout=StringIO())
+
+
+def start_redrive() -> None:
+    decide("readapt", *SELECTED)
+
+
+def stop_redrive() -> None:
+    start_redrive()
+    decide("stop", str(Redrive.objects.get().pk))
+
+
+def redrive_one_subscription() -> None:
+    decide("readapt", "--subscription", "price-history")
+
+
+def discard() -> None:
+    decide("discard", *SELECTED)
+
+
+def solve() -> None:
+    start_redrive()
+    assert Workers().until(Redrive.objects.exclude(ended_at=None).exists)
+    discard()
+
+
+def quarantine() -> None:
+    decide("quarantine", *SELECTED, "--wake-at", (timezone.now() + timedelta(days=1)).isoformat())
+
+
+@pytest.mark.slow
+@pytest.mark.cases(2)
+@pytest.mark.parametrize(
+    ("reader", "before_step", "prices"),
+    [
+        (start_redrive, "diagnose", 2),
+        (solve, "detect", 2),
+        (stop_redrive, "redrive", 2),
+        (redrive_one_subscription, "redrive_too_early", 2),
+        (discard, "detect", 0),
+        (discard, "discard", 2),
+        (quarantine, "detect", 2),
+    ],
+)
+def test_the_demo_ends_well_whatever_its_reader_decides(
+    monkeypatch: pytest.MonkeyPatch, reader: Callable[[], None], before_step: str, prices: int
+) -> None:
+    monkeypatch.setattr("winecellar.demo.incident.walkthrough.MESSAGES", BROKEN + 2)
+    monkeypatch.setattr(redrive, "BATCH_INTERVAL", timedelta(0))
+    merchant()
+    printed = StringIO()
+    walkthrough = Walkthrough(TerminalOutput(Console(file=printed)), Workers(), "http://127.0.0.1:8010")  # type: ignore[arg-type]
+    step = getattr(walkthrough, before_step)
+
+    def step_after_reader() -> None:
+        reader()
+        step()
+
+    monkeypatch.setattr(walkthrough, before_step, step_after_reader)
+    walkthrough.run()
+    assert f"The price history has {prices} of" in printed.getvalue()
+    assert not DeadLetter.objects.exclude(waits_from=None).exists()

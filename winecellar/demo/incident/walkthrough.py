@@ -1,4 +1,7 @@
-"""Walks through the incident: detect, diagnose, decide and redrive, with the product's own output."""
+"""Walks through the incident: detect, diagnose, decide and redrive, with the product's own output.
+
+The reader can decide anything in the admin at any time, so no step relies on what an earlier one has left.
+"""
 
 from __future__ import annotations
 
@@ -12,21 +15,22 @@ from pathlib import Path
 from textwrap import indent
 
 from django.conf import settings
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 from django.db import connection
 from django.utils import timezone
 
 from jobs.dead_letters import selectors
 from jobs.incidents import monitor
 from jobs.incidents.emails import compose_email
-from jobs.models import DeadLetter, Incident
+from jobs.incidents.selectors import open_incidents
+from jobs.models import DeadLetter
 from jobs.models.dead_letters import Redrive
 from jobs.subscriptions import load_routes
 from pricing.events import PRICE_CHANGED
 from pricing.models import Merchant, PriceHistory
 from winecellar import embedded_postgres
 from winecellar.demo.data.catalogue import OPERATOR
-from winecellar.demo.incident.broken_release import BROKEN, MESSAGES, publish_broken_events
+from winecellar.demo.incident.broken_release import MESSAGES, publish_broken_events
 from winecellar.demo.report.terminal import TerminalOutput
 from winecellar.demo.runner.processes import SiteExitedError, SiteProcess
 from winecellar.demo.runner.signals import StopRequest, StopRequestedError, Waiting
@@ -68,11 +72,20 @@ class Walkthrough:
     def __init__(self, output: TerminalOutput, waiting: Waiting, address: str) -> None:
         self.output, self.waiting = output, waiting
         self.admin = f"{address}/admin/jobs/deadletter/"
+        self.redrives_admin = f"{address}/admin/jobs/redrive/"
 
     def run(self) -> None:
-        for step in (self.publish, self.detect, self.diagnose, self.redrive_too_early, self.redrive, self.discard):
-            self.waiting.check()
+        self.publish()
+        for step in (self.detect, self.diagnose, self.redrive_too_early, self.redrive, self.discard):
+            self.pause()
             step()
+
+    def pause(self) -> None:
+        """Gives the reader time for the admin, if there is a terminal."""
+        self.waiting.check()
+        if sys.stdin.isatty() and sys.stdout.isatty():
+            self.output.print("\n  Press Enter to continue.")
+            self.waiting.for_enter()
 
     def publish(self) -> None:
         self._print_title("A release goes wrong")
@@ -90,9 +103,10 @@ class Walkthrough:
     def detect(self) -> None:
         self._print_title("Detect: 15 minutes later, the on-call gets an email")
         monitor.evaluate(timezone.now() + timedelta(minutes=16))
-        incident = Incident.objects.filter(alarm="dead-letters-undecided", cause=None, opened_at__isnull=False).first()
+        incident = open_incidents().filter(alarm="dead-letters-undecided").first()
         if incident is None:
-            raise FailedError("Unexpected result: no incident was opened.")
+            self.output.print("  There is no email this time, because no dead letter is waiting for a decision.")
+            return
         email = compose_email(incident)
         self._print_indented(f"Subject: {email.subject}\n\n{email.body}")
 
@@ -111,43 +125,50 @@ class Walkthrough:
 
     def redrive(self) -> None:
         self._print_title("Adapter 4.2 is deployed: read the original requests again, and redrive")
+        self._wait_for_redrives()
         self._run_command("readapt", *SELECTED, "--dry-run")
         self._run_command("readapt", *SELECTED, "--by", ON_CALL, "--note", "adapter 4.2 reads new_price_usd")
-        self._wait_until(lambda: not Redrive.objects.filter(ended_at=None).exists(), "redrive")
-        for redrive in Redrive.objects.order_by("pk"):
+        self._wait_for_redrives()
+        for redrive in Redrive.objects.exclude(ended_at=None).order_by("pk"):
             self._run_command("progress", str(redrive.pk))
-        prices, undecided = PriceHistory.objects.count(), DeadLetter.objects.filter(waits_from__isnull=False).count()
-        self.output.print(f"\n  The price history has {prices} new prices, each once.")
-        if prices != MESSAGES - BROKEN or undecided not in (len(FAILING) * BROKEN, 0):
-            raise FailedError(
-                f"Expected {MESSAGES - BROKEN} new prices and {len(FAILING) * BROKEN} undecided dead letters, not "
-                f"{prices} and {undecided}. Did you decide otherwise in the admin?"
-            )
+        self.output.print(f"\n  The price history has {PriceHistory.objects.count()} of the {MESSAGES} prices.")
 
     def discard(self) -> None:
         self._print_title("Discard the last ones, which cannot be repaired")
-        for redrive in Redrive.objects.filter(dead_letters__waits_from__isnull=False).distinct():
+        self._wait_for_redrives()
+        done = Redrive.objects.filter(state=Redrive.State.DONE)  # a stopped one also leaves some that can be repaired
+        for redrive in done.filter(dead_letters__waits_from__isnull=False).distinct():
             reason = ("--by", ON_CALL, "--note", "current prices are not affected")
             self._run_command("discard", "--redrive", str(redrive.pk), *reason)
+        self._run_command("groups")
         self.output.print("\n  The runbook for a real incident: docs/runbooks/dead-letters.md")
+
+    def _wait_for_redrives(self) -> None:
+        """Waits until no redrive runs. Allows for its rate, since the reader may have chosen a low one."""
+        while redrive := Redrive.objects.filter(ended_at=None).first():
+            page = f"{self.redrives_admin}{redrive.pk}/change/"
+            self.output.print(f"\n  Waiting for redrive {redrive.pk}. You can watch or stop it at {page}")
+            ended = Redrive.objects.filter(pk=redrive.pk).exclude(ended_at=None)
+            planned_seconds = redrive.total / redrive.rate_per_second
+            self._wait_until(ended.exists, "redrive", seconds=STEP_SECONDS + 2 * planned_seconds)
 
     def _run_command(self, *words: str) -> None:
         """Runs `manage.py dead_letters` and prints it with its output."""
         self.output.print(f"\n  $ {settings.MANAGE_COMMAND} dead_letters {shlex.join(words)}", "cyan")
         printed = StringIO()
-        with suppress(SystemExit):  # a redrive that stopped
-            call_command("dead_letters", *words, stdout=printed, stderr=printed)
+        try:
+            with suppress(SystemExit):  # a redrive that stopped
+                call_command("dead_letters", *words, stdout=printed, stderr=printed)
+        except CommandError as refusal:  # the reader has left nothing for this step
+            printed.write(str(refusal))
         self._print_indented(printed.getvalue())
 
     def _print_indented(self, text: str) -> None:
         self.output.print(indent(text.rstrip(), "    "))
 
-    def _wait_until(self, condition: Callable[[], bool], step: str) -> None:
-        if not self.waiting.until(condition, seconds=STEP_SECONDS, interval=0.2):
-            raise FailedError(f"The step “{step}” did not finish within {STEP_SECONDS:.0f} seconds.")
+    def _wait_until(self, condition: Callable[[], bool], step: str, *, seconds: float = STEP_SECONDS) -> None:
+        if not self.waiting.until(condition, seconds=seconds, interval=0.2):
+            raise FailedError(f"The step “{step}” did not finish within {seconds:.0f} seconds.")
 
     def _print_title(self, text: str) -> None:
-        if sys.stdin.isatty() and sys.stdout.isatty():
-            self.output.print("\n  Press Enter to continue.")
-            self.waiting.for_enter()
         self.output.print(f"\n{text}", "bold")
