@@ -20,9 +20,9 @@ from winecellar.cellars.my_wines.purchases import take_over_matches
 FOLLOWS_NAME = Q(linked_by__in=("", MatchedBy.NAME), relative=None) & ~Q(wants_wine=False)
 
 
-def is_same_wine(former: Namesakes, renamed: Bottle, *, only_this: bool) -> bool:
+def is_same_wine(former: Namesakes, renamed: Bottle, *, matched: Wine | None, only_this: bool) -> bool:
     """Returns whether a new name only corrects the old one, so that the owner's choice of a wine still counts."""
-    change = compare_names(former.bottle, renamed)
+    change = compare_names(former.bottle, renamed, matched=matched)
     if change is NameChange.OTHER_NAME:
         return False
     if only_this and change is not NameChange.SPELLING:  # that is how an owner says that it is another wine

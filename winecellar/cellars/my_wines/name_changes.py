@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Collection, Sequence
 from enum import Enum, auto
 from itertools import pairwise
+from typing import NamedTuple
 
 from rapidfuzz.distance import OSA
 
+from pricing.names.famous_wines import find_appellation
+from pricing.names.wine_names import read_wine
 from pricing.search.keywords import BOTTLING_ROLES, SearchTerm, TermRole, read_terms
 from winecellar.cellars.my_wines.own_names import Named
 
 MINOR_ROLES = {*BOTTLING_ROLES, TermRole.FILLER, TermRole.ESTATE}
+WINE_ROLES = {TermRole.ORIGIN, TermRole.TYPE, TermRole.DETAIL}
+BRACKETS = re.compile(r"\([^()]*\)|\[[^\[\]]*\]")
 LETTERS_PER_TYPO = 4
 SHORTEST_ABBREVIATION = 3
 
@@ -23,7 +29,45 @@ class NameChange(Enum):
     OTHER_NAME = auto()
 
 
-def compare_names(before: Named, after: Named) -> NameChange:
+class _BareName(NamedTuple):
+    """A name without its remarks."""
+
+    producer: str
+    name: str
+
+
+def compare_names(before: Named, after: Named, *, matched: Named | None = None) -> NameChange:
+    """Returns how a name has changed. Remarks in brackets make no other name. `matched` is the wine until now."""
+    change = _compare_words(before, after)
+    if change is NameChange.SPELLING:
+        return change
+
+    bare_change = _compare_words(_drop_remarks(before, matched), _drop_remarks(after, matched))
+    if bare_change is NameChange.SPELLING:
+        return NameChange.MORE_OR_FEWER_WORDS
+    if bare_change is NameChange.OTHER_NAME:
+        return NameChange.OTHER_NAME
+    return change
+
+
+def _drop_remarks(wine: Named, matched: Named | None) -> _BareName:
+    name = wine.name
+    is_famous = find_appellation(read_wine(name)) is not None  # “Talbot (Connétable)”
+    for brackets in BRACKETS.findall(wine.name):
+        if not is_famous and _is_remark(brackets, matched):
+            name = name.replace(brackets, " ")
+    return _BareName(wine.producer, name)
+
+
+def _is_remark(brackets: str, matched: Named | None) -> bool:
+    """Tells “(wedding)” from words about the wine, such as “(blanc)” or a part of the matched wine's name."""
+    terms = list(read_terms(brackets))
+    if any(term.role in WINE_ROLES for term in terms):
+        return False
+    return matched is None or not _are_among(terms, list(read_terms(matched.name)))
+
+
+def _compare_words(before: Named | _BareName, after: Named | _BareName) -> NameChange:
     old = list(read_terms(f"{before.producer} {before.name}"))
     new = list(read_terms(f"{after.producer} {after.name}"))
     keeps_all = _are_among(old, new)
@@ -39,7 +83,7 @@ def compare_names(before: Named, after: Named) -> NameChange:
     return NameChange.OTHER_NAME
 
 
-def _is_named_after(estate: Sequence[SearchTerm], wine: Named) -> bool:
+def _is_named_after(estate: Sequence[SearchTerm], wine: Named | _BareName) -> bool:
     return _are_among(list(read_terms(wine.name)), estate)
 
 

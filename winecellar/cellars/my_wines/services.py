@@ -73,7 +73,8 @@ def edit_purchase(
 
         is_renamed = not has_same_words(before, bottle)
         if is_renamed:
-            is_same_wine = matches.is_same_wine(namesakes, bottle, only_this=only_this)
+            matched = former_matches.get(before)
+            is_same_wine = matches.is_same_wine(namesakes, bottle, matched=matched, only_this=only_this)
             matches.match_renamed(cellar, [bottle_id, *(copy.row.pk for copy in copies)], keeps_choices=is_same_wine)
         has_moved = not is_same_bottling(before, bottle) or (is_renamed and only_this)
         taken = _follow_move(cellar, namesakes, now) if has_moved else None

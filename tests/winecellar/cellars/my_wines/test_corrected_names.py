@@ -58,6 +58,40 @@ def test_how_the_names_of_an_estates_wines_differ(one, other, change):
     assert compare_names(*rows) is compare_names(*reversed(rows)) is change
 
 
+@pytest.mark.parametrize(
+    ("one", "other", "change"),
+    [
+        ("Talbot", "Talbot (wedding)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Château Talbot", "Talbot [from Dad] (Costco)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Talbot (wedding)", "Talbot (birthday)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Talbot (wedding)", "Connétable Talbot (wedding)", NameChange.OTHER_NAME),
+        ("Talbot", "Talbot (Connétable)", NameChange.OTHER_NAME),
+        ("Talbot", "Talbot (Caillou Blanc)", NameChange.OTHER_NAME),
+        ("Talbot", "Talbot (Réserve)", NameChange.OTHER_NAME),
+    ],
+)
+def test_a_remark_in_brackets_makes_no_other_name(one, other, change):
+    rows = [row(1, producer="Château Talbot", name=name) for name in (one, other)]
+    assert compare_names(*rows) is compare_names(*reversed(rows)) is change
+
+
+@slow
+def test_my_choice_outlasts_a_remark_but_not_another_wine_in_brackets(alice):
+    first, second = sell("Ornellaia", 2018), sell("Ornellaia Le Volte", 2018)
+    mine = add(alice, f"/cellar/add/{first.pk}", name="Ornellaia", producer="Ornellaia")
+    choose(alice, mine, first.pk)
+    for name in ("Ornellaia (wedding)", "Ornellaia (birthday)"):
+        edit(alice, mine, name=name)
+        assert stored("wine") == [first.pk]
+
+    edit(alice, mine, name="Ornellaia (Le Volte)")
+    assert stored("wine") == [second.pk]
+
+    choose(alice, mine, second.pk)
+    edit(alice, mine, name="Ornellaia (Le Serre Nuove)")
+    assert stored("wine") == [None]
+
+
 @slow
 def test_another_wine_of_the_estate_does_not_keep_the_price_of_the_first(alice):
     first = sell("Ornellaia", 2018)
