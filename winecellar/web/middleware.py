@@ -9,7 +9,7 @@ from functools import lru_cache
 import structlog
 from django.conf import settings
 from django.db import Error as DatabaseError
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, UnreadablePostError
 from django.shortcuts import render
 from django.urls import resolve
 
@@ -133,7 +133,7 @@ class FeedsMiddleware:
 
 
 class LimitsMiddleware:
-    """Answers 413 to a body that is too large for its page, and 429 to users who send a form too often.
+    """Refuses a form that is too large for its page (413), is sent too often (429), or stalls on its way (400).
 
     Must come before the CSRF check, which reads the body.
     """
@@ -144,11 +144,11 @@ class LimitsMiddleware:
     def __call__(self, request: HttpRequest) -> HttpResponse:
         return self.get_response(request)
 
-    def process_view(self, request: HttpRequest, *_: object) -> HttpResponse | None:
+    def process_view(self, request: HttpRequest, view: object, *_: object) -> HttpResponse | None:
         assert request.resolver_match is not None, "a view was found"
         name = request.resolver_match.view_name
         try:
-            return _check_size(request, name) or _check_rate(request, name)
+            return _check_size(request, name) or _check_rate(request, name) or _check_arrival(request, view)
         except DatabaseError as error:  # process_exception only handles views
             if response := _database_unavailable(request, error):
                 return response
@@ -179,6 +179,18 @@ def _check_rate(request: HttpRequest, name: str) -> HttpResponse | None:
     if rate_limits.consume(request, action=name, rates=settings.ACTION_RATES, key=key):
         return None
     return rate_limits.too_many_requests(request)
+
+
+def _check_arrival(request: HttpRequest, view: object) -> HttpResponse | None:
+    """Reads the form, and returns a 400 if it breaks off. The CSRF check would report that as an expired page."""
+    if getattr(view, "csrf_exempt", False):  # webhooks read their bodies themselves
+        return None
+    try:
+        _ = request.POST
+    except UnreadablePostError:
+        log.info("request.interrupted")
+        return render(request, "400_interrupted.html", status=400)
+    return None
 
 
 class ContentSecurityPolicyMiddleware:

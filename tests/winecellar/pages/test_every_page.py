@@ -14,7 +14,16 @@ from tests.helpers.cast import alert, merchant, wine
 from tests.helpers.pages.html import SCRIPTS, Page
 from winecellar.accounts.models import User
 
-ERRORS = ["400.html", "403.html", "403_csrf.html", "404.html", "429.html", "500.html", "503.html"]
+ERRORS = [
+    "400.html",
+    "400_interrupted.html",
+    "403.html",
+    "403_csrf.html",
+    "404.html",
+    "429.html",
+    "500.html",
+    "503.html",
+]
 FOR_ALL = [
     "/",
     "/wines?q=montrose",

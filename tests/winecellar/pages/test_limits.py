@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from io import BytesIO
 from pathlib import Path
 from typing import Any
 
@@ -78,6 +79,21 @@ def test_a_person_may_send_a_file_of_bottles_and_nothing_else_as_large(on_disk: 
     assert "Nothing was saved. Go back and choose a file of up to 6 MB." in page.words
     assert page.faults == []
     assert on_disk == []
+
+
+class StalledBody(BytesIO):
+    def read(self, size: int | None = -1) -> bytes:
+        raise ConnectionResetError
+
+
+@pytest.mark.parametrize("content_type", ["multipart/form-data; boundary=x", "application/x-www-form-urlencoded"])
+def test_a_form_that_stalls_is_blamed_on_the_connection(content_type: str) -> None:
+    client = Client(enforce_csrf_checks=True)
+    client.force_login(person("alice"))
+    client.get("/cellar/import")
+    answer = client.generic("POST", "/cellar/import", "a=b", content_type, **{"wsgi.input": StalledBody()})
+    assert answer.status_code == 400
+    assert "The connection was interrupted Nothing was saved." in Page(answer.text).words
 
 
 def test_an_operator_may_send_a_merchants_list() -> None:
