@@ -116,7 +116,7 @@ def wine_list(request: HttpRequest) -> HttpResponse:
         "alert_url": _alert_url(request, results.found.corrected or text),
         "alert_url_as_typed": _alert_url(request, text),
         "max_count": MAX_COUNT,
-        "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),
+        "has_wines": Wine.objects.exists,  # the template calls it only for an empty list
     }
     return render(request, "wines/list.html", context)
 

@@ -80,8 +80,13 @@ def test_a_search_that_finds_nothing_says_what_to_do(stranger: Client, search: s
     response = stranger.get("/wines", {"q": search})
     page = Page(response.content.decode())
     assert listed_in(response) == []
-    assert "Try fewer words" in page.words
+    assert ("Try fewer words" if " " in search else "Check the spelling") in page.words
     assert page.all("input")[0]["value"] == search
+
+
+@pytest.mark.django_db
+def test_a_search_on_a_site_without_wines_does_not_blame_its_words(stranger: Client) -> None:
+    assert "There are no wines yet. Create an alert for this search" in words(stranger, "/wines?q=chateau+talbot")
 
 
 @pytest.mark.slow

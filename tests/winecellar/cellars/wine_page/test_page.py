@@ -42,6 +42,10 @@ def test_a_vintages_page_counts_its_own_bottles_beside_all(alice):
     assert "In my cellar 40 bottles 1 of this one" in get(alice, "/wines/wn_2015")
 
 
+def test_a_wine_that_i_have_only_tasted_has_no_bottles(alice):
+    assert "In my cellar No bottles" in get(alice, page_of(note("Cedar", **MONTROSE, rating=92)))
+
+
 def test_my_partners_note_is_there_but_is_not_my_rating(alice):
     bottle(sold("2016", "154.00"))
     bob = member()
