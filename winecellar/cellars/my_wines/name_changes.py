@@ -19,6 +19,7 @@ from winecellar.cellars.my_wines.own_names import Named
 MINOR_ROLES = {*BOTTLING_ROLES, TermRole.FILLER, TermRole.ESTATE}
 WINE_ROLES = {TermRole.ORIGIN, TermRole.TYPE, TermRole.DETAIL}
 BRACKETS = re.compile(r"\([^()]*\)|\[[^\[\]]*\]")
+WORD = re.compile(r"[^\W\d]+")
 LETTERS_PER_TYPO = 4
 SHORTEST_ABBREVIATION = 3
 
@@ -60,11 +61,22 @@ def _drop_remarks(wine: Named, matched: Named | None) -> _BareName:
 
 
 def _is_remark(brackets: str, matched: Named | None) -> bool:
-    """Tells “(wedding)” from words about the wine, such as “(blanc)” or a part of the matched wine's name."""
+    """Tells “(wedding)” from words about the wine: “(Le Volte)”, “(blanc)”, or a part of the matched wine's name."""
+    if _is_written_as_name(brackets):
+        return False
+
     terms = list(read_terms(brackets))
     if any(term.role in WINE_ROLES for term in terms):
         return False
     return matched is None or not _are_among(terms, list(read_terms(matched.name)))
+
+
+def _is_written_as_name(text: str) -> bool:
+    """Returns whether the first and the last word have capitals: “Poggio alle Gazze”, but not “Anna's wedding”."""
+    words = WORD.findall(text)
+    if not words:
+        return False
+    return not words[0].islower() and not words[-1].islower()
 
 
 def _compare_words(before: Named | _BareName, after: Named | _BareName) -> NameChange:

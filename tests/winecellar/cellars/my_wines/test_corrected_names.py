@@ -62,7 +62,7 @@ def test_how_the_names_of_an_estates_wines_differ(one, other, change):
     ("one", "other", "change"),
     [
         ("Talbot", "Talbot (wedding)", NameChange.MORE_OR_FEWER_WORDS),
-        ("Château Talbot", "Talbot [from Dad] (Costco)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Château Talbot", "Talbot [from Dad] (via Costco)", NameChange.MORE_OR_FEWER_WORDS),
         ("Talbot (wedding)", "Talbot (birthday)", NameChange.MORE_OR_FEWER_WORDS),
         ("Talbot (wedding)", "Connétable Talbot (wedding)", NameChange.OTHER_NAME),
         ("Talbot", "Talbot (Connétable)", NameChange.OTHER_NAME),
@@ -72,6 +72,24 @@ def test_how_the_names_of_an_estates_wines_differ(one, other, change):
 )
 def test_a_remark_in_brackets_makes_no_other_name(one, other, change):
     rows = [row(1, producer="Château Talbot", name=name) for name in (one, other)]
+    assert compare_names(*rows) is compare_names(*reversed(rows)) is change
+
+
+@pytest.mark.parametrize(
+    ("producer", "one", "other", "change"),
+    [
+        ("Opus One", "Opus One", "Opus One (Overture)", NameChange.OTHER_NAME),
+        ("Ornellaia", "Ornellaia (wedding)", "Ornellaia [Le Volte]", NameChange.OTHER_NAME),
+        ("Ridge", "Zinfandel (Pagani Ranch)", "Zinfandel (East Bench)", NameChange.OTHER_NAME),
+        ("Ridge", "Ridge (Pagani Ranch)", "Pagani Ranch Zinfandel", NameChange.MORE_OR_FEWER_WORDS),
+        ("Ridge", "Zinfandel", "Zinfandel (Costco)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Opus One", "Opus One", "Opus One (Anna's wedding)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Opus One", "Opus One", "Opus One (2024 wedding)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Opus One", "Opus One", "Opus One ()", NameChange.SPELLING),
+    ],
+)
+def test_a_name_in_brackets_is_part_of_the_wines_name(producer, one, other, change):
+    rows = [row(1, producer=producer, name=name) for name in (one, other)]
     assert compare_names(*rows) is compare_names(*reversed(rows)) is change
 
 
