@@ -7,15 +7,17 @@ from io import StringIO
 import pytest
 from django.core.management import call_command
 from django.db.models import F
+from django.test import Client
 from django.utils import timezone
 from rich.console import Console
 
 from jobs.dead_letters import redrive
-from jobs.models import AuditEntry, DeadLetter, Redrive
+from jobs.models import AuditEntry, DeadLetter, Incident, Redrive
 from jobs.worker.process.draining import drain
 from pricing.models import RawBody
-from tests.helpers.cast import merchant
+from tests.helpers.cast import merchant, with_app
 from tests.helpers.jobs.queue import make_visible
+from winecellar.accounts.models import User
 from winecellar.demo.incident import broken_release
 from winecellar.demo.incident.broken_release import BROKEN
 from winecellar.demo.incident.walkthrough import FAILING, SELECTED, Walkthrough
@@ -96,6 +98,44 @@ def quarantine() -> None:
     decide("quarantine", *SELECTED, "--wake-at", (timezone.now() + timedelta(days=1)).isoformat())
 
 
+def send_in_admin(path: str, **fields: object) -> None:
+    operator = Client()
+    operator.force_login(with_app(User.objects.create_superuser("charlie@winecellar.example")))
+    answer = operator.post(f"/admin/jobs/{path}/", {"confirm": "1", "note": "trying it", **fields}, follow=True)
+    assert {shown.level_tag for shown in answer.context["messages"]} in ({"info"}, {"success"})
+
+
+def redrive_in_admin() -> None:
+    send_in_admin("deadletter/decide/readapt", origin="mch_082", rate_per_second=1, stop_share=0)
+
+
+def stop_in_admin() -> None:
+    start_redrive()
+    redrive_id = Redrive.objects.get().pk
+    redrive.step(redrive_id)
+    send_in_admin(f"redrive/{redrive_id}/stop")
+
+
+def discard_in_admin() -> None:
+    send_in_admin("deadletter/decide/discard", origin="mch_082")
+
+
+def find_incident() -> Incident:
+    return Incident.objects.get(alarm="dead-letters-undecided", cause=None)
+
+
+def acknowledge_in_admin() -> None:
+    send_in_admin(f"incident/{find_incident().pk}/acknowledge")
+
+
+def resolve_in_admin() -> None:
+    send_in_admin(f"incident/{find_incident().pk}/resolve")
+
+
+def pause_subscription() -> None:
+    call_command("subscriptions", "pause", "price-history", stdout=StringIO())
+
+
 @pytest.mark.slow
 @pytest.mark.cases(2)
 @pytest.mark.parametrize(
@@ -108,6 +148,12 @@ def quarantine() -> None:
         (discard, "detect", 0),
         (discard, "discard", 2),
         (quarantine, "detect", 2),
+        (redrive_in_admin, "detect", 2),
+        (stop_in_admin, "redrive", 2),
+        (discard_in_admin, "redrive", 0),
+        (acknowledge_in_admin, "diagnose", 2),
+        (resolve_in_admin, "diagnose", 2),
+        (pause_subscription, "redrive", 2),
     ],
 )
 def test_the_demo_ends_well_whatever_its_reader_decides(

@@ -23,7 +23,7 @@ from jobs.dead_letters import selectors
 from jobs.incidents import monitor
 from jobs.incidents.emails import compose_email
 from jobs.incidents.selectors import open_incidents
-from jobs.models import DeadLetter
+from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import Redrive
 from jobs.subscriptions import load_routes
 from pricing.events import PRICE_CHANGED
@@ -146,19 +146,25 @@ class Walkthrough:
     def _wait_for_redrives(self) -> None:
         """Waits until no redrive runs. Allows for its rate, since the reader may have chosen a low one."""
         while redrive := Redrive.objects.filter(ended_at=None).first():
+            self._resume_subscriptions()
             page = f"{self.redrives_admin}{redrive.pk}/change/"
             self.output.print(f"\n  Waiting for redrive {redrive.pk}. You can watch or stop it at {page}")
             ended = Redrive.objects.filter(pk=redrive.pk).exclude(ended_at=None)
             planned_seconds = redrive.total / redrive.rate_per_second
             self._wait_until(ended.exists, "redrive", seconds=STEP_SECONDS + 2 * planned_seconds)
 
-    def _run_command(self, *words: str) -> None:
-        """Runs `manage.py dead_letters` and prints it with its output."""
-        self.output.print(f"\n  $ {settings.MANAGE_COMMAND} dead_letters {shlex.join(words)}", "cyan")
+    def _resume_subscriptions(self) -> None:
+        """Resumes what the reader has paused, since a redrive would wait for it forever."""
+        for paused in Subscription.objects.exclude(paused_at=None):
+            self._run_command("resume", paused.name, command="subscriptions")
+
+    def _run_command(self, *words: str, command: str = "dead_letters") -> None:
+        """Runs a management command and prints it with its output."""
+        self.output.print(f"\n  $ {settings.MANAGE_COMMAND} {command} {shlex.join(words)}", "cyan")
         printed = StringIO()
         try:
             with suppress(SystemExit):  # a redrive that stopped
-                call_command("dead_letters", *words, stdout=printed, stderr=printed)
+                call_command(command, *words, stdout=printed, stderr=printed)
         except CommandError as refusal:  # the reader has left nothing for this step
             printed.write(str(refusal))
         self._print_indented(printed.getvalue())
