@@ -20,6 +20,7 @@ MINOR_ROLES = {*BOTTLING_ROLES, TermRole.FILLER, TermRole.ESTATE}
 WINE_ROLES = {TermRole.ORIGIN, TermRole.TYPE, TermRole.DETAIL}
 BRACKETS = re.compile(r"\([^()]*\)|\[[^\[\]]*\]")
 WORD = re.compile(r"[^\W\d]+")
+SMALL_WORDS = re.compile(r"\b(?:at|by|is|it|me|my|on|to|us|we)\b")  # in a name, two letters are a detail: “GG”
 LETTERS_PER_TYPO = 4
 SHORTEST_ABBREVIATION = 3
 
@@ -65,7 +66,7 @@ def _is_remark(brackets: str, matched: Named | None) -> bool:
     if _is_written_as_name(brackets):
         return False
 
-    terms = list(read_terms(brackets))
+    terms = list(read_terms(SMALL_WORDS.sub(" ", brackets)))
     if any(term.role in WINE_ROLES for term in terms):
         return False
     return matched is None or not _are_among(terms, list(read_terms(matched.name)))

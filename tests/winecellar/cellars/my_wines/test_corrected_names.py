@@ -68,6 +68,10 @@ def test_how_the_names_of_an_estates_wines_differ(one, other, change):
         ("Talbot", "Talbot (Connétable)", NameChange.OTHER_NAME),
         ("Talbot", "Talbot (Caillou Blanc)", NameChange.OTHER_NAME),
         ("Talbot", "Talbot (Réserve)", NameChange.OTHER_NAME),
+        ("Talbot", "Talbot (bought at auction)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Talbot", "Talbot (from my dad)", NameChange.MORE_OR_FEWER_WORDS),
+        ("Talbot", "Talbot (vv)", NameChange.OTHER_NAME),
+        ("Talbot", "Talbot (bin 28)", NameChange.OTHER_NAME),
     ],
 )
 def test_a_remark_in_brackets_makes_no_other_name(one, other, change):
