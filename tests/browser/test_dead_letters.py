@@ -243,3 +243,19 @@ def test_a_running_redrive_is_stopped_by_keyboard(by: By, site: Site) -> None:
     rhea.page.keyboard.press("Enter")
     rhea.sees("Stopped at")
     assert site.ask("SELECT count(*) FROM jobs_audit WHERE note = 'wrong adapter'") == 1
+
+
+def test_a_running_redrive_asks_to_sign_in_once_the_session_has_ended(by: By) -> None:
+    rhea = by("rhea")
+    rhea.opens(f"{KINDS}decide/readapt/?subscription=analytics-rollup")
+    rhea.decides("Re-adapt and redrive", "slowly", Dead_letters_per_second="1")
+    address = rhea.page.url
+    session = rhea.page.context.cookies()
+
+    rhea.page.context.clear_cookies()
+    expect(rhea.page).to_have_url(re.compile(r"/sign-in\?next=.*redrive"))
+
+    rhea.page.context.add_cookies(session)  # type: ignore[arg-type]
+    rhea.opens(address)
+    rhea.decides("Stop redrive", "signed in again")
+    rhea.sees("Stopped at")

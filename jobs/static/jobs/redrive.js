@@ -7,7 +7,8 @@
   const notice = document.getElementById("redrive-updates");
 
   const fetchProgress = async () => {
-    const response = await fetch(location.href, { redirect: "error", cache: "no-store" });
+    const response = await fetch(location.href, { redirect: "manual", cache: "no-store" });
+    if (response.type === "opaqueredirect") location.reload(); // leads to the sign-in page
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
     return page.getElementById("redrive");
