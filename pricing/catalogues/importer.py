@@ -10,9 +10,9 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from datetime import datetime
 from functools import partial
 from itertools import takewhile
@@ -33,41 +33,28 @@ from pricing.catalogues import (
     leases,
     missing_rows,
     report,
+    row_recorder,
     row_source,
     staging,
     stray_offers,
 )
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
-from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
+from pricing.catalogues.problems import Problem, Problems, unmatched_problem
 from pricing.catalogues.readers.options import Format
-from pricing.catalogues.readers.rows import RawRow, RejectedRow
+from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.report import COUNTS
-from pricing.catalogues.row_interpreter import RowInterpreter, interpret
-from pricing.listings import early_readings, list_waits, shop_products, shown_prices
-from pricing.listings import services as listings_services
-from pricing.listings.same_rows import RowName
-from pricing.listings.services import KeptReason, ListingResult
+from pricing.catalogues.row_interpreter import RowInterpreter
+from pricing.listings import early_readings, list_waits, removal, shown_prices
 from pricing.listings.wine_offers import row_time
 from pricing.listings.years import describe_disagreements
-from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing
-from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
-from pricing.names.products import is_wine
+from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
 from pricing.search import unread_index
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
 Kind = CatalogueRemark.Kind
 Progress = Callable[[CatalogueFile], None]
-# The count that a row adds to, by the verdict on its price. A new verdict raises KeyError until it is listed here.
-COUNT_OF_VERDICT = {
-    "applied": "changed",
-    "returned": "changed",
-    "unchanged": "unchanged",
-    "stale": "stale",
-    "held": "held",
-    "no rate": "held",
-}
 MAX_WINDOWS = 20  # compared before their differences are recorded, however few these are
 MAX_REPEATS = 1_000  # earlier files that a short one is compared with: ten days of one every quarter of an hour
 SMALLEST_WHOLE_LIST = 3  # rows; a merchant with fewer wines may well have sold them all
@@ -314,7 +301,7 @@ def _apply_chunk(
         leases.renew(file)
         problems.add("taken", _unmatched_problems(file, skipped))
         if chunk:
-            counts += _record(file, chunk, interpreter, problems, now)
+            counts += row_recorder.record_rows(file, chunk, interpreter, problems, now)
         counts["unchanged"] += until - file.cursor - counts.total()
         for name, count in counts.items():
             setattr(file, name, getattr(file, name) + count)
@@ -328,95 +315,6 @@ def _unmatched_problems(file: CatalogueFile, skipped: Sequence[ChangedRow]) -> l
     first = {row.reason: row.n for row in reversed(skipped) if row.reason in counts}
     examples = staging.read_rows(file.stage, list(first.values())) if first else {}
     return [unmatched_problem(reason, examples[first[reason]], count) for reason, count in counts.items()]
-
-
-def _record(
-    file: CatalogueFile, chunk: Sequence[ChangedRow], interpreter: RowInterpreter, problems: Problems, now: datetime
-) -> Counter[str]:
-    """Interprets the rows, records their prices, and counts the results."""
-    rows = staging.read_rows(file.stage, [row.n for row in chunk])
-    unchanged = {rows[row.n].source_id: row.digests.details for row in chunk if row.same_details}
-    known_details = listings_services.find_unchanged(file.merchant_id, unchanged)
-    prices: list[ListedPrice] = []
-    rejected: list[RejectedRow] = []
-    digests = {}
-    for row in chunk:
-        raw = rows[row.n]
-        listed = _interpret(raw, known_details.get(raw.source_id), interpreter, file.as_of)
-        if isinstance(listed, RejectedRow):
-            rejected.append(listed)
-            problems.add("taken", [rejection_problem(listed, raw)])
-            if is_wine(read_listing(raw.title, size=raw.size, vintage=raw.vintage, category=raw.category)):
-                problems.add("wines", [rejection_problem(listed, raw)])
-        else:
-            prices.append(listed)
-            digests[raw.source_id] = row.digests
-    raws = {raw.source_id: raw for raw in rows.values()}
-    listings = shop_products.find_for_file(file.merchant, prices, now=now)
-    if file.has_format(Format.SHOPIFY_TEXT):
-        uncounted = {source_id: each for source_id, each in listings.items() if not raws[source_id].availability}
-        prices = shop_products.keep_sold_out(file.merchant, prices, uncounted)
-    current = list_waits.drop_outdated(file, prices)
-    outdated = len(prices) - len(current)
-    settled = shown_prices.settle(file.merchant, current, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
-    prices, doubted = settled.prices, _reject_doubted(settled, raws)
-    rejected += doubted
-    problems.add("taken", [rejection_problem(row, raws[row.source_id]) for row in doubted])
-    results = listings_services.record_prices(
-        merchant=file.merchant,
-        prices=prices,
-        attributes={"catalogue_file": str(file.pk)},
-        digests=digests,
-        row_names={price.source_id: _read_row_name(raws[price.source_id]) for price in prices},
-        remaining=[each.source_id for each in rejected],
-        in_file=partial(staging.find_listed, file.stage),
-        is_whole_list=file.is_complete,
-        is_correction=file.is_correction,
-        lapses_unpriced=file.lapses_unpriced,
-        has_arrivals=not (file.is_first_import or file.is_correction),
-        no_arrivals=file.first_readable,
-        now=now,
-    )
-    list_waits.end_answered(file, prices, listings)
-    report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)
-    details = {price.source_id: price.listed for price in prices}
-    unmatched = [result.source_id for result in results if result.kept is KeptReason.UNMATCHED]
-    by_id = {each: unmatched_problem(unmatched_reason(details[each]), raws[each]) for each in unmatched}
-    problems.add("taken", by_id.values())
-    problems.add("wines", [by_id[each] for each in _find_matched_before(file, unmatched)])
-    return Counter(map(_count_name, results)) + Counter(rejected=len(rejected), stale=outdated)
-
-
-def _read_row_name(raw: RawRow) -> RowName:
-    return RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
-
-
-def _reject_doubted(settled: shown_prices.SettledPrices, raws: Mapping[str, RawRow]) -> list[RejectedRow]:
-    reason = labels.PRICE_READ_FROM_SHOP if settled.has_list else labels.PRICE_MAY_LACK_TAX
-    return [RejectedRow(raws[each.source_id].line, "price", reason, each.source_id) for each in settled.doubted]
-
-
-def _find_matched_before(file: CatalogueFile, unmatched: Sequence[str]) -> list[str]:
-    """Returns the listings that keep their wine and its old price, although their rows have become unclear."""
-    listings = Listing.objects.filter(merchant=file.merchant_id, source_id__in=unmatched, wine__isnull=False)
-    return list(listings.order_by("source_id").values_list("source_id", flat=True))
-
-
-def _interpret(
-    raw: RawRow, known_details: ListingDetails | None, interpreter: RowInterpreter, as_of: datetime
-) -> ListedPrice | RejectedRow:
-    """Interprets a row. If its details are known from the last file, reads only its price."""
-    if known_details is None:
-        return interpret(raw, interpreter.settings, interpreter.style, as_of)
-    price_only = raw._replace(title="", size="", vintage="", gtin="", lwin="", wine_id="", producer="", category="")
-    listed = interpret(price_only, interpreter.settings, interpreter.style, as_of)
-    return listed if isinstance(listed, RejectedRow) else replace(listed, listed=known_details)
-
-
-def _count_name(result: ListingResult) -> str:
-    if result.outcome:
-        return COUNT_OF_VERDICT[result.outcome.verdict.value]
-    return "unmatched" if result.kept is KeptReason.UNMATCHED else "kept"
 
 
 def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
@@ -443,7 +341,7 @@ def _withdraw(file: CatalogueFile, source_ids: Sequence[str], reason: str, now: 
 
 def _remove(file: CatalogueFile, source_ids: Sequence[str], withdrawal_reason: str | None, now: datetime) -> int:
     """Notes that the file lacks these listings. Returns how many offers were withdrawn."""
-    withdrawn = listings_services.remove_from_file(
+    withdrawn = removal.remove_from_file(
         merchant=file.merchant,
         source_ids=source_ids,
         withdrawal_reason=withdrawal_reason,
@@ -490,7 +388,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
         if not file.nameless:
             gone = list_waits.drop_awaited(file, source_ids)
             if not file.is_sent and not file.is_correction:
-                gone = listings_services.mark_missing(
+                gone = removal.mark_missing(
                     merchant=file.merchant,
                     source_ids=gone,
                     at=row_time(file.as_of, file.rows + 1),

@@ -14,7 +14,7 @@ from django.db import transaction
 
 from jobs.lib.database import fetch_tuples
 from pricing.catalogues import leases
-from pricing.listings.services import MISSING_REASON
+from pricing.listings.removal import MISSING_REASON
 from pricing.models import CatalogueFile, SigningSecret
 from pricing.offers.services import lapse_offers
 

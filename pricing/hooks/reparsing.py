@@ -18,9 +18,9 @@ from pricing.feeds.raw_requests import FeedRequest
 from pricing.following.pasted import documents
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
-from pricing.following.webhooks import intake
+from pricing.following.webhooks import intake, updates
 from pricing.hooks.fields import NOT_A_REQUEST, PRICES, merchant_of, raw_body_id, read_time_of, terms_of
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import Merchant, RawBody, Wine
 from pricing.offers.services import price_event
 from pricing.price_rules import PriceObservation
@@ -47,10 +47,10 @@ def reparse(raw_body_id: int) -> ReparsedBody:
     try:
         if raw.source == documents.SYSTEM:
             price = documents.read_evidence(request.body, currency=raw.merchant.currency, now=raw.received_at)
-            return ReparsedBody(listings_services.observations_of(raw.merchant, [price]))
+            return ReparsedBody(recording.observations_of(raw.merchant, [price]))
         if raw.source in WEBHOOKS:
             update = intake.read(request)
-            return ReparsedBody(intake.observations_of(raw.merchant, update), update)
+            return ReparsedBody(updates.observations_of(raw.merchant, update), update)
         media_type = raw.headers.get("content-type", JSON).partition(";")[0].strip().lower()
         batches = formats.read(media_type, raw.headers, request.body, merchant_id=raw.merchant.pk, now=raw.received_at)
     except UnknownTopicError:
@@ -129,4 +129,4 @@ def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:
     if update is None:
         raise ReadaptError("the original request is not a shop's webhook")
     merchant = Merchant.objects.get(rawbody=raw_id)
-    intake.record_update(merchant, update, dead_letter.attributes, now)
+    updates.record_update(merchant, update, dead_letter.attributes, now)

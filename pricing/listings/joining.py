@@ -29,34 +29,29 @@ def join(merchant: Merchant, copies: Sequence[Listing], *, now: datetime) -> Lis
     """
     newest_first = sorted(copies, key=lambda listing: state.last_update(listing) or ALWAYS, reverse=True)
     newest = newest_first[0]
-    keeper = next((listing for listing in newest_first if _is_decided_for(listing, newest)), newest)
-    offers = sorted({(listing.wine_id, listing.terms) for listing in copies if listing.wine_id})
-    source_id = _choose_source_id(newest_first)
-    old_ids = [listing.source_id for listing in copies]
+    keeper = _choose_keeper(newest_first)
+    old_source_ids = [listing.source_id for listing in copies]
     wine_ids = {listing.wine_id for listing in copies if listing.wine_id}
 
-    for name in NEWEST_COLUMNS:
-        setattr(keeper, name, getattr(newest, name))
-    keeper.system_id = _choose_system_id(newest_first)
-    keeper.handle = next((listing.handle for listing in newest_first if listing.handle), "")
-    keeper.in_file = any(listing.in_file for listing in copies)
-    keeper.source_id = source_id
-    keeper.details_digest = keeper.price_digest = None
+    _take_over(keeper, newest_first)
     for listing in copies:
         if listing is not keeper:
             listing.delete()
     keeper.save(update_fields=[*NEWEST_COLUMNS, *state.IDENTITY_COLUMNS, "source_id", "in_file", *state.DIGESTS])
-    aliases = WineAlias.objects.filter(wine__in=wine_ids, merchant_id=merchant.pk, source_id__in=old_ids)
-    aliases.update(source_id=source_id)
 
-    wines = wine_offers.lock_wines(wine_ids)
-    ended = []
-    for wine_id, terms in offers:
-        if offer := _find_too_cheap(merchant, wine_id, terms):
-            has_sold_out = newest.price is None
-            ended.append(EndedListing(wine_id, terms, offer.seen_at + INSTANT, REASON, is_lapse=not has_sold_out))
-    wine_offers.end_offers(merchant, ended, wines, {}, now)
+    aliases = WineAlias.objects.filter(wine__in=wine_ids, merchant_id=merchant.pk, source_id__in=old_source_ids)
+    aliases.update(source_id=keeper.source_id)
+
+    _end_too_cheap_offers(merchant, copies, has_sold_out=newest.price is None, now=now)
     return keeper
+
+
+def _choose_keeper(newest_first: Sequence[Listing]) -> Listing:
+    newest = newest_first[0]
+    for listing in newest_first:
+        if _is_decided_for(listing, newest):
+            return listing
+    return newest
 
 
 def _is_decided_for(listing: Listing, newest: Listing) -> bool:
@@ -66,6 +61,17 @@ def _is_decided_for(listing: Listing, newest: Listing) -> bool:
     if listing.matched_by != MatchedBy.PERSON or listing.terms != newest.terms:
         return False
     return not matching.find_mismatch(state.listing_details(newest), listing.wine)
+
+
+def _take_over(keeper: Listing, newest_first: Sequence[Listing]) -> None:
+    """Gives the listing that stays the newest price and the IDs of all copies, in memory."""
+    for name in NEWEST_COLUMNS:
+        setattr(keeper, name, getattr(newest_first[0], name))
+    keeper.source_id = _choose_source_id(newest_first)  # first, since it looks at the keeper's old system ID
+    keeper.system_id = _choose_system_id(newest_first)
+    keeper.handle = next((listing.handle for listing in newest_first if listing.handle), "")
+    keeper.in_file = any(listing.in_file for listing in newest_first)
+    keeper.details_digest = keeper.price_digest = None
 
 
 def _choose_source_id(newest_first: Sequence[Listing]) -> str:
@@ -80,6 +86,17 @@ def _choose_system_id(newest_first: Sequence[Listing]) -> str:
         if listing.system_id:
             return listing.system_id
     return ""
+
+
+def _end_too_cheap_offers(merchant: Merchant, copies: Sequence[Listing], *, has_sold_out: bool, now: datetime) -> None:
+    """Ends the offers whose price only an outdated copy had."""
+    wines = wine_offers.lock_wines(listing.wine_id for listing in copies)
+    offers = {(listing.wine_id, listing.terms) for listing in copies if listing.wine_id}
+    ended = []
+    for wine_id, terms in sorted(offers):
+        if offer := _find_too_cheap(merchant, wine_id, terms):
+            ended.append(EndedListing(wine_id, terms, offer.seen_at + INSTANT, REASON, is_lapse=not has_sold_out))
+    wine_offers.end_offers(merchant, ended, wines, {}, now)
 
 
 def _find_too_cheap(merchant: Merchant, wine_id: str, terms: str) -> AnyOffer | None:

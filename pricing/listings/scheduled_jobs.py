@@ -12,11 +12,12 @@ from django.db.models import F, Q, QuerySet
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings import services, state
+from pricing.listings import recording, state
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
 
 CHUNK = 500
+LAST_FILE = recording.FileContext(find_listed=set)  # it has all listings that are stored as being in it
 ReadListing = Callable[[Listing], ListingDetails]
 
 
@@ -73,8 +74,8 @@ def _match(listings: Sequence[Listing], read: ReadListing, now: datetime) -> Non
         each.set_aside_at = None
         prices.append(ListedPrice(each.source_id, listed, each.price, each.currency, at, quantity=each.quantity))
     state.save(listings)
-    in_file = set if listings[0].in_file else None
-    services.record_prices(merchant=listings[0].merchant, prices=prices, attributes={}, now=now, in_file=in_file)
+    file = LAST_FILE if listings[0].in_file else recording.NO_FILE
+    recording.record_prices(merchant=listings[0].merchant, prices=prices, attributes={}, now=now, file=file)
 
 
 def _read_again(listing: Listing) -> ListingDetails:

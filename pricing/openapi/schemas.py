@@ -14,7 +14,7 @@ from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
 from pricing.feeds.fields import BASES, LONGEST_DELIVERY_ID, PRICE_PATTERN, WINE_ID_PATTERN
 from pricing.following.webhooks import intake as shops_intake
 from pricing.labels import ROW_COUNT_DESCRIPTIONS
-from pricing.listings.services import KeptReason
+from pricing.listings.results import KeptReason
 from pricing.models import CatalogueFile
 from pricing.price_rules import PriceVerdict
 from pricing.terms import MAX_BOTTLES

@@ -22,7 +22,7 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.subscriptions import External, load_routes
 from jobs.worker.process.draining import drain
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import Offer
 from pricing.names.listed import ListedPrice, read_listing
 from tests.faults import mail_server

@@ -6,7 +6,7 @@ from django.urls import reverse
 
 from pricing import labels
 from pricing.listings import services
-from pricing.listings.services import KeptReason
+from pricing.listings.results import KeptReason
 from pricing.models import Listing, Offer, Wine
 from pricing.price_rules import PriceVerdict
 from tests.helpers import cast

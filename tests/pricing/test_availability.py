@@ -8,7 +8,7 @@ import pytest
 from django.db import connection
 
 from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import HeldPrice, Listing, Offer
 from pricing.offers import services as offers_services
 from pricing.offers.selectors import load_offers
@@ -177,7 +177,7 @@ def test_prices_and_withdrawals_of_the_same_wines_at_once_never_deadlock(merchan
 
 
 def go(merchant, gone, *asks, minutes=10):
-    return listings_services.record_prices(
+    return recording.record_prices(
         merchant=merchant,
         prices=asks,
         attributes={},

@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from pricing.constants import MAX_LINK_LENGTH, read_link
 from pricing.feeds import credentials
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import Listing, Offer
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cast import NOW
@@ -55,7 +55,7 @@ def test_without_a_website_a_relative_link_is_none() -> None:
 def take(merchant, price, *, hours=0, id_="v1", **links):
     at = NOW + timedelta(hours=hours)
     listed = ListedPrice(id_, read_listing("Ch. Montrose 2016 75cl"), Decimal(price), "USD", at, offer_details=links)
-    listings_services.record_prices(merchant=merchant, prices=[listed], attributes={}, now=NOW)
+    recording.record_prices(merchant=merchant, prices=[listed], attributes={}, now=NOW)
     return Offer.objects.get()
 
 

@@ -8,7 +8,8 @@ from django.forms import modelform_factory
 
 from pricing.corrections.selectors import suggest_wines
 from pricing.listings import services as listings_services
-from pricing.listings.services import KeptReason, MismatchError
+from pricing.listings.results import KeptReason
+from pricing.listings.services import MismatchError
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, Wine
 from pricing.price_rules import PriceVerdict
 from tests.helpers import cast

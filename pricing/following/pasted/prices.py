@@ -15,7 +15,7 @@ from pricing.following.pasted.bottles import PageBottle, describe_bottle
 from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
 from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
-from pricing.listings import services as listings
+from pricing.listings import recording, removal
 from pricing.listings.wine_offers import row_time
 from pricing.models import FollowedBottle, Listing, Merchant, PastedPage, Wine
 from pricing.names import keys
@@ -119,7 +119,9 @@ def record_price(
 def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime, *, has_arrivals: bool) -> None:
     merchant, price = merchant_of(followed), listed_price(followed, variant, now=now)
     attributes = documents.save_evidence(merchant, evidence_for(price, followed, variant), now=now)
-    listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, has_arrivals=has_arrivals, now=now)
+    recording.record_prices(
+        merchant=merchant, prices=[price], attributes=attributes, has_arrivals=has_arrivals, now=now
+    )
 
 
 def end_offer(followed: FollowedBottle, *, is_lapse: bool, now: datetime) -> None:
@@ -136,7 +138,7 @@ def end_listing(merchant: Merchant, listing_id: str, *, is_lapse: bool = False, 
     """Marks a listing as out of stock or lets its offer lapse, unless the merchant has sent a newer price."""
     listing = Listing.objects.filter(merchant=merchant, source_id=listing_id).first()
     if listing and listing.occurred_at:
-        listings.remove_from_file(
+        removal.remove_from_file(
             merchant=merchant,
             source_ids=[listing_id],
             withdrawal_reason=labels.PRICE_NOT_READ if is_lapse else labels.NOT_ON_PAGE,

@@ -27,8 +27,7 @@ from pricing.following.sources import rates, services, shop_facts, waiting
 from pricing.following.sources.discovery import find_price_list, read_price_list
 from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
-from pricing.listings import early_readings, list_waits
-from pricing.listings import services as listings_services
+from pricing.listings import early_readings, list_waits, removal
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, PriceSource
 from pricing.money.ecb_files import RatesError
@@ -249,7 +248,7 @@ def _end_offers(source: PriceSource, now: datetime) -> timedelta | None:
         if not source_ids:
             return None
         with transaction.atomic():
-            listings_services.remove_from_file(
+            removal.remove_from_file(
                 merchant=source.merchant,
                 source_ids=source_ids,
                 withdrawal_reason=NO_LONGER_FOLLOWED,

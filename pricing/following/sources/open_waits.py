@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from jobs.scheduler.job import Run
-from pricing.listings import early_readings, list_waits, services, shown_prices, state
+from pricing.listings import early_readings, list_waits, recording, shown_prices, state
 from pricing.models import Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
@@ -54,5 +54,5 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
             prices.append(price)
 
     settled = shown_prices.settle(merchant, prices, listings, has_lost_list=True)
-    services.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
+    recording.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
     list_waits.give_up(merchant, entered_prices.keys())

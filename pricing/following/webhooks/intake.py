@@ -6,13 +6,10 @@ several concurrent copies, only one is recorded.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
-from datetime import datetime
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import structlog
-from django.db import transaction
 
 from jobs.lib import tracing
 from jobs.lib.database import execute, run
@@ -28,14 +25,8 @@ from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
-from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.listings import list_waits, shop_products, shown_prices
-from pricing.listings import services as listings_services
-from pricing.listings.services import KeptReason, ListingResult
-from pricing.models import Merchant
-from pricing.names.listed import ListedPrice
-from pricing.offers.arrivals import is_first_import
-from pricing.price_rules import PriceObservation
+from pricing.following.webhooks import updates
+from pricing.listings.results import ListingResult
 
 log = structlog.get_logger(__name__)
 
@@ -78,69 +69,7 @@ def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: di
     arrivals.record_arrival(merchant=request.merchant, system=request.source, now=request.received_at)
     if isinstance(update, FeedError):
         return _dead_letter(request, update, attributes)
-    return _render(record_update(request.merchant, update, attributes, request.received_at))
-
-
-def record_update(
-    merchant: Merchant, update: ShopUpdate, attributes: Mapping[str, str], now: datetime
-) -> list[ListingResult]:
-    """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
-    with transaction.atomic(savepoint=False):
-        update = apply_product_state(merchant, update)
-        found = shop_products.find_for_webhook(
-            merchant, update.prices, removed=update.removed, handle=update.handle, now=now
-        )
-        source_ids = {system_id: listing.source_id for system_id, listing in found.by_system_id.items()}
-        listings = {listing.source_id: listing for listing in found.by_system_id.values()}
-        settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
-        doubted = [price.source_id for price in settled.doubted]
-        unpriced = list_waits.hold_prices(merchant, settled.doubted, found.by_system_id, now=now)
-        results = listings_services.record_prices(
-            merchant=merchant,
-            prices=[*settled.prices, *unpriced],
-            removed=update.removed,
-            removed_at=update.occurred_at,
-            remaining=[source_ids.get(each, each) for each in update.remaining],
-            has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
-            attributes=attributes,
-            now=now,
-        )
-        if found.only_exported:
-            listings_services.remove_from_file(
-                merchant=merchant,
-                source_ids=found.only_exported,
-                withdrawal_reason=KeptReason.GONE.value,
-                at=update.occurred_at,
-                attributes=attributes,
-                now=now,
-            )
-        list_waits.begin(
-            merchant,
-            before=found.by_system_id,
-            certain=settled.prices,
-            doubted=settled.doubted,
-            awaited=update.awaited,
-            now=now,
-        )
-        if update.is_restored:
-            list_waits.note_restoring(merchant, settled.doubted)
-    results = [result for result in results if result.source_id not in doubted]
-    results += [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted]
-    system_ids = {source_id: system_id for system_id, source_id in source_ids.items()}
-    return [replace(result, source_id=system_ids.get(result.source_id, result.source_id)) for result in results]
-
-
-def observations_of(merchant: Merchant, update: ShopUpdate) -> list[PriceObservation]:
-    """Returns the observations that a webhook has for the current listings. Changes nothing."""
-    stored = shop_products.by_system_id(merchant.pk, [price.system_id for price in update.prices])
-    source_ids = {listing.system_id: listing.source_id for listing in stored}
-    listings = {listing.source_id: listing for listing in stored}
-    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, source_ids), listings)
-    return listings_services.observations_of(merchant, settled.prices)
-
-
-def _with_source_ids(prices: Sequence[ListedPrice], source_ids: Mapping[str, str]) -> list[ListedPrice]:
-    return [replace(price, source_id=source_ids.get(price.source_id, price.source_id)) for price in prices]
+    return _render(updates.record_update(request.merchant, update, attributes, request.received_at))
 
 
 def ignore(request: FeedRequest, topic: str) -> Answer:

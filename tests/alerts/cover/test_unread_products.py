@@ -15,7 +15,7 @@ from alerts.saved_search import SavedSearch
 from alerts.wishes import Wish
 from jobs.lib.database import execute
 from jobs.testing import run_job
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import AnyOffer, CatalogueFile, Listing, PriceSource, UnreadDocument, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.search import unread, unread_index
@@ -51,7 +51,7 @@ def record(source_id, title):
     """Records a listing as a webhook does."""
     link, now = {"url": "https://gb.example/p"}, timezone.now()
     price = ListedPrice(source_id, read_listing(title), Decimal(90), "GBP", now, offer_details=link)
-    listings_services.record_prices(merchant=shop("GB"), prices=[price], attributes={}, now=now)
+    recording.record_prices(merchant=shop("GB"), prices=[price], attributes={}, now=now)
 
 
 def titles(text="zuccardi", shopper=None, *, days_later=0, **filters):

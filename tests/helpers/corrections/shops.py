@@ -13,7 +13,7 @@ from jobs.models import DeadLetter, Delivery
 from jobs.testing import run_pending
 from pricing.corrections import services
 from pricing.history import daily_store, rebuilding
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import DailyPrice, Listing, Offer, PriceHistory
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers import cast

@@ -4,7 +4,7 @@ from decimal import Decimal
 
 from django.utils import timezone
 
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import AnyOffer, Listing, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.families.shops import sell, shop, wine_of

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
 from jobs.testing import run_pending
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import Listing, Merchant
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers import cast

@@ -6,6 +6,7 @@ from decimal import Decimal
 from django.db import transaction
 
 from jobs.testing import run_pending
+from pricing.listings import recording
 from pricing.listings import services as listings_services
 from pricing.listings.wines import describe
 from pricing.models import Listing, Wine
@@ -33,7 +34,7 @@ def index_wines():
 
 
 def take(merchant, *asks):
-    return listings_services.record_prices(merchant=merchant, prices=asks, attributes={"request_id": "req_1"}, now=NOW)
+    return recording.record_prices(merchant=merchant, prices=asks, attributes={"request_id": "req_1"}, now=NOW)
 
 
 def settle(wine_id="wn_4417", by="7"):

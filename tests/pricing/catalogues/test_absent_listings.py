@@ -5,7 +5,7 @@ from decimal import Decimal
 import pytest
 
 from pricing.catalogues import importer, leases, report
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing, Offer
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
@@ -85,7 +85,7 @@ def test_the_price_of_another_listing_replaces_that_of_an_absent_one(merchant):
 def test_the_price_of_a_webhook_listing_replaces_that_of_an_absent_one(merchant, before, hours):
     listed = read_listing("Cuvée 9", size="75cl", vintage="2019")
     ask = ListedPrice("shop/9", listed, Decimal("18.00"), "USD", at(hours))
-    listings_services.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(hours))
+    recording.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(hours))
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="withdraw")
     assert counts(file) == {"unchanged": 8, "absent": 2, "withdrawn": 1}
     assert prices()["wn_9"] == "18.00"

@@ -5,6 +5,7 @@ from decimal import Decimal
 import pytest
 
 from pricing.catalogues import importer, report
+from pricing.listings import recording
 from pricing.listings import services as listings_services
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing, Offer, Wine
 from pricing.names.listed import ListedPrice, read_listing
@@ -20,7 +21,7 @@ def send_shop_price(merchant, n, price, *, hours, title=None):
     """A webhook of the merchant's shop about listing n."""
     listed = read_listing(title or f"Cuvée {n}", size="75cl", vintage="2019")
     ask = ListedPrice(f"sku-{n}", listed, Decimal(price), "USD", at(hours))
-    [result] = listings_services.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(hours))
+    [result] = recording.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(hours))
     return result
 
 

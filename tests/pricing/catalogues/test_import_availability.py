@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import AnyOffer, Listing, Offer
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
@@ -78,7 +78,7 @@ def test_a_sold_out_row_does_not_withdraw_the_offer_of_another_listing(merchant)
     taken(merchant, stock(row(1)))
     listed = read_listing("Cuvée 1", size="75cl", vintage="2019")
     ask = ListedPrice("shop/1", listed, Decimal("20.00"), "USD", at(12))
-    listings_services.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(12))
+    recording.record_prices(merchant=merchant, prices=[ask], attributes={}, now=at(12))
     for night in (1, 2):
         assert counts(taken(merchant, stock(row(1, stock="0")), hours=24 * night)) == {"kept": 1}
         assert prices() == {"wn_1": "20.00"}

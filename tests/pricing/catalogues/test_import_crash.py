@@ -13,7 +13,7 @@ from jobs.errors import LeaseLostError
 from jobs.models import Delivery
 from pricing.catalogues import importer, leases, staging
 from pricing.catalogues.prefetcher import Prefetcher
-from pricing.listings import services as listings_services
+from pricing.listings import recording
 from pricing.models import CatalogueFile, CatalogueRemark, Offer
 from pricing.names.listed import ListedPrice, read_listing
 from tests.faults.crash import Points, sweep
@@ -139,7 +139,7 @@ def test_an_import_that_failed_can_be_retried_immediately(merchant, monkeypatch)
     shelf(1)
     file = received(merchant, csv(row(1)))
     with monkeypatch.context() as broken:
-        broken.setattr(listings_services, "record_prices", lambda **_: 1 / 0)
+        broken.setattr(recording, "record_prices", lambda **_: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             importer.run(file_id=file.pk, now=at(0))
     other = received(merchant, csv(row(1, 18)), hours=1)
@@ -173,7 +173,7 @@ def test_imports_and_webhooks_of_the_same_listings_do_not_deadlock(merchant, set
                     )
                     for n in dict.fromkeys(numbers)
                 ]
-                listings_services.record_prices(merchant=merchant, prices=asks, attributes={}, now=at(1))
+                recording.record_prices(merchant=merchant, prices=asks, attributes={}, now=at(1))
         except Exception as error:
             errors.append(error)
         finally:
@@ -218,7 +218,7 @@ def test_a_feed_price_during_a_comparison_is_not_overwritten(merchant, hours, ex
         with transaction.atomic():
             listed = read_listing("Cuvée 1", size="75cl", vintage="2019")
             asks = [ListedPrice("sku-1", listed, Decimal("18.00"), "USD", at(hours))]
-            listings_services.record_prices(merchant=merchant, prices=asks, attributes={}, now=at(25))
+            recording.record_prices(merchant=merchant, prices=asks, attributes={}, now=at(25))
             has_lock.set()
             let_go.wait()
         connection.close()

@@ -8,7 +8,7 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from alerts.models import Alert
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import Listing, Offer, PriceHistory, SpecialOffer, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations

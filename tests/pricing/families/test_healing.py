@@ -9,7 +9,7 @@ from django.utils import timezone
 from jobs.testing import run_job, run_pending
 from pricing.corrections import families as family_corrections
 from pricing.corrections import services
-from pricing.listings.services import record_prices
+from pricing.listings.recording import record_prices
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WineDocument, WineKey
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cellars.cast import cellar

@@ -11,7 +11,7 @@ from pricing.feeds import cloudevents, credentials, fields, formats
 from pricing.feeds.errors import ERROR_CODES
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.woocommerce import webhook as woocommerce
-from pricing.listings.services import KeptReason
+from pricing.listings.results import KeptReason
 from winecellar import settings as defaults
 
 GUIDE = "\n".join(page.read_text() for page in sorted((settings.BASE_DIR / "docs/merchants").glob("api*.md")))

@@ -21,7 +21,7 @@ from pricing.following.pasted import documents, stored
 from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.sources import services as sources
 from pricing.hooks.reparsing import reparse
-from pricing.listings import services as listings
+from pricing.listings import recording
 from pricing.listings.known_wines import list_without_keys
 from pricing.models import (
     Correction,
@@ -222,7 +222,7 @@ def old_page(site, name, price, *, path="/old"):
     body = json.dumps({"id": source.pk, "url": url, "name": name, "price": price, "currency": "USD"}).encode()
     request = FeedRequest(merchant, "page", {}, body, now)
     listed = documents.read_evidence(body, currency="USD", now=now)
-    listings.record_prices(merchant=merchant, prices=[listed], attributes=raw_requests.save_body(request), now=now)
+    recording.record_prices(merchant=merchant, prices=[listed], attributes=raw_requests.save_body(request), now=now)
     source.wine = Listing.objects.get(source_id=f"page/{source.pk}").wine
     source.save()
     return source

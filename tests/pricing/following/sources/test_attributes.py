@@ -12,7 +12,7 @@ from pricing.following.shops.shopify import webhook as shopify_webhook
 from pricing.following.shops.sitemap.products import read_listings
 from pricing.following.shops.webhook_fields import describe
 from pricing.following.shops.woocommerce import webhook
-from pricing.following.webhooks.intake import record_update
+from pricing.following.webhooks.updates import record_update
 from pricing.models import AnyOffer, Listing, Merchant, VariableProduct
 from pricing.names.listed import read_listing
 from tests.helpers.cast import NOW

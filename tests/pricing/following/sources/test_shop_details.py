@@ -9,7 +9,7 @@ from django.utils import timezone
 from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.woocommerce.webhook import adapt
 from pricing.following.sources.site_name import read_site_name
-from pricing.following.webhooks.intake import record_update
+from pricing.following.webhooks.updates import record_update
 from pricing.models import Merchant, PriceSource
 from tests.helpers.feeds.shops import woo_product
 from tests.helpers.sources.following import check, follow, quoted

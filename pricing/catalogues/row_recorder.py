@@ -1,0 +1,205 @@
+"""Records a chunk of a catalogue file's changed rows, and notes in the file's report what became of them.
+
+The importer calls `record_rows` in the chunk's transaction.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+from typing import NamedTuple
+
+from pricing import labels
+from pricing.catalogues import report, staging
+from pricing.catalogues.diff import ChangedRow
+from pricing.catalogues.problems import Problems, rejection_problem, unmatched_problem, unmatched_reason
+from pricing.catalogues.readers.options import Format
+from pricing.catalogues.readers.rows import RawRow, RejectedRow
+from pricing.catalogues.row_interpreter import RowInterpreter, interpret
+from pricing.listings import list_waits, recording, shop_products, shown_prices
+from pricing.listings.results import KeptReason, ListingResult
+from pricing.listings.same_rows import RowName
+from pricing.listings.state import DETAIL_COLUMNS, RowDigests, listing_details
+from pricing.models import CatalogueFile, CatalogueRemark, Listing
+from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
+from pricing.names.products import is_wine
+
+# The count that a row adds to, by the verdict on its price. A new verdict raises KeyError until it is listed here.
+COUNT_OF_VERDICT = {
+    "applied": "changed",
+    "returned": "changed",
+    "unchanged": "unchanged",
+    "stale": "stale",
+    "held": "held",
+    "no rate": "held",
+}
+
+
+class _ChunkRow(NamedTuple):
+    """A row's cells, and how it compares with the last file."""
+
+    raw: RawRow
+    digests: RowDigests
+    has_same_details: bool
+
+
+_Rows = Mapping[str, _ChunkRow]  # by source ID, in the file's order
+
+
+def record_rows(
+    file: CatalogueFile, chunk: Sequence[ChangedRow], interpreter: RowInterpreter, problems: Problems, now: datetime
+) -> Counter[str]:
+    """Records the rows' prices, and adds to `problems`. Returns how many rows each of the file's counts gains."""
+    # 1. Turn the cells into prices.
+    rows = _load_rows(file, chunk)
+    prices, unreadable = _interpret_rows(file, rows, interpreter)
+
+    # 2. For the products of a shop system, weigh them against what its webhooks and its list have told us.
+    listings = shop_products.find_for_file(file.merchant, prices, now=now)
+    prices = _keep_sold_out(file, prices, listings, rows)
+    current = list_waits.drop_outdated(file, prices)
+    settled = shown_prices.settle(file.merchant, current, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
+    rejected = unreadable + _reject_doubted(settled, rows)
+
+    # 3. Record the prices that we are sure of.
+    results = recording.record_prices(
+        merchant=file.merchant,
+        prices=settled.prices,
+        remaining=[row.source_id for row in rejected],
+        has_arrivals=not (file.is_first_import or file.is_correction),
+        file=_make_context(file, settled.prices, rows),
+        attributes={"catalogue_file": str(file.pk)},
+        now=now,
+    )
+    list_waits.end_answered(file, settled.prices, listings)
+
+    # 4. Report the other rows.
+    _report_rejected(file, rejected, rows, problems)
+    _report_unreadable_wines(unreadable, rows, problems)
+    _report_unmatched(file, _find_unmatched(settled.prices, results), rows, problems)
+
+    counts = Counter(_count_name(result) for result in results)
+    counts["rejected"] += len(rejected)
+    counts["stale"] += len(prices) - len(current)
+    return counts
+
+
+def _load_rows(file: CatalogueFile, chunk: Sequence[ChangedRow]) -> _Rows:
+    staged = staging.read_rows(file.stage, [changed.n for changed in chunk])
+    rows = {}
+    for changed in chunk:
+        raw = staged[changed.n]
+        rows[raw.source_id] = _ChunkRow(raw, changed.digests, changed.same_details)
+    return rows
+
+
+def _interpret_rows(
+    file: CatalogueFile, rows: _Rows, interpreter: RowInterpreter
+) -> tuple[list[ListedPrice], list[RejectedRow]]:
+    """Returns the prices of the rows that we can read, and the other rows."""
+    known_details = _load_known_details(file, rows)
+    prices = []
+    unreadable = []
+    for source_id, row in rows.items():
+        interpreted = _interpret(row.raw, known_details.get(source_id), interpreter, file.as_of)
+        if isinstance(interpreted, RejectedRow):
+            unreadable.append(interpreted)
+        else:
+            prices.append(interpreted)
+    return prices, unreadable
+
+
+def _load_known_details(file: CatalogueFile, rows: _Rows) -> dict[str, ListingDetails]:
+    """Returns the stored details of the listings whose digest of details has not changed since the last file."""
+    digests = {source_id: row.digests.details for source_id, row in rows.items() if row.has_same_details}
+    listings = Listing.objects.filter(merchant=file.merchant_id, source_id__any_of=digests)
+    # Plain rows, since model instances for a chunk of ten thousand take a second.
+    stored = listings.values_list("source_id", "details_digest", "terms", "tax", "tags", *DETAIL_COLUMNS, named=True)
+    return {each.source_id: listing_details(each) for each in stored if each.details_digest == digests[each.source_id]}
+
+
+def _interpret(
+    raw: RawRow, known_details: ListingDetails | None, interpreter: RowInterpreter, as_of: datetime
+) -> ListedPrice | RejectedRow:
+    """Interprets a row. If its details are known from the last file, reads only its price."""
+    if known_details is None:
+        return interpret(raw, interpreter.settings, interpreter.style, as_of)
+    price_only = raw._replace(title="", size="", vintage="", gtin="", lwin="", wine_id="", producer="", category="")
+    listed = interpret(price_only, interpreter.settings, interpreter.style, as_of)
+    return listed if isinstance(listed, RejectedRow) else replace(listed, listed=known_details)
+
+
+def _keep_sold_out(
+    file: CatalogueFile, prices: list[ListedPrice], listings: Mapping[str, Listing], rows: _Rows
+) -> list[ListedPrice]:
+    """Keeps a row of Shopify's export that has no quantity from bringing back a sold-out wine."""
+    if not file.has_format(Format.SHOPIFY_TEXT):
+        return prices
+    uncounted = {source_id: each for source_id, each in listings.items() if not rows[source_id].raw.availability}
+    return shop_products.keep_sold_out(file.merchant, prices, uncounted)
+
+
+def _reject_doubted(settled: shown_prices.SettledPrices, rows: _Rows) -> list[RejectedRow]:
+    reason = labels.PRICE_READ_FROM_SHOP if settled.has_list else labels.PRICE_MAY_LACK_TAX
+    return [RejectedRow(rows[each.source_id].raw.line, "price", reason, each.source_id) for each in settled.doubted]
+
+
+def _make_context(file: CatalogueFile, prices: Sequence[ListedPrice], rows: _Rows) -> recording.FileContext:
+    source_ids = [price.source_id for price in prices]
+    return recording.FileContext(
+        digests={source_id: rows[source_id].digests for source_id in source_ids},
+        row_names={source_id: _read_row_name(rows[source_id].raw) for source_id in source_ids},
+        find_listed=partial(staging.find_listed, file.stage),
+        is_whole_list=file.is_complete,
+        is_correction=file.is_correction,
+        lapses_unpriced=file.lapses_unpriced,
+        no_arrivals=file.first_readable,
+    )
+
+
+def _read_row_name(raw: RawRow) -> RowName:
+    return RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
+
+
+def _report_rejected(file: CatalogueFile, rejected: Sequence[RejectedRow], rows: _Rows, problems: Problems) -> None:
+    problems.add("taken", [rejection_problem(row, rows[row.source_id].raw) for row in rejected])
+    report.save_remarks(file, CatalogueRemark.Kind.REJECTED, rejected, already=file.rejected)
+
+
+def _report_unreadable_wines(unreadable: Iterable[RejectedRow], rows: _Rows, problems: Problems) -> None:
+    """Counts the unreadable rows that are wines, for the monitor."""
+    for row in unreadable:
+        raw = rows[row.source_id].raw
+        details = read_listing(raw.title, size=raw.size, vintage=raw.vintage, category=raw.category)
+        if is_wine(details):
+            problems.add("wines", [rejection_problem(row, raw)])
+
+
+def _find_unmatched(prices: Iterable[ListedPrice], results: Iterable[ListingResult]) -> list[ListedPrice]:
+    unmatched_ids = {result.source_id for result in results if result.kept is KeptReason.UNMATCHED}
+    return [price for price in prices if price.source_id in unmatched_ids]
+
+
+def _report_unmatched(file: CatalogueFile, unmatched: Iterable[ListedPrice], rows: _Rows, problems: Problems) -> None:
+    by_id = {}
+    for price in unmatched:
+        by_id[price.source_id] = unmatched_problem(unmatched_reason(price.listed), rows[price.source_id].raw)
+    problems.add("taken", by_id.values())
+
+    matched_before = _find_matched_before(file, list(by_id))
+    problems.add("wines", [by_id[source_id] for source_id in matched_before])
+
+
+def _find_matched_before(file: CatalogueFile, unmatched: Sequence[str]) -> list[str]:
+    """Returns the listings that keep their wine and its old price, although their rows have become unclear."""
+    listings = Listing.objects.filter(merchant=file.merchant_id, source_id__in=unmatched, wine__isnull=False)
+    return list(listings.order_by("source_id").values_list("source_id", flat=True))
+
+
+def _count_name(result: ListingResult) -> str:
+    if result.outcome:
+        return COUNT_OF_VERDICT[result.outcome.verdict.value]
+    return "unmatched" if result.kept is KeptReason.UNMATCHED else "kept"

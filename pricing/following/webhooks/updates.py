@@ -1,0 +1,100 @@
+"""Applies what a webhook says about a product to the merchant's listings and offers.
+
+A webhook names its products by system IDs. Their listings may have other source IDs, which an export gave them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+
+from django.db import transaction
+
+from pricing.following.shops.webhook_fields import ShopUpdate
+from pricing.following.shops.woocommerce.variations import apply_product_state
+from pricing.listings import list_waits, recording, removal, shop_products, shown_prices
+from pricing.listings.results import KeptReason, ListingResult
+from pricing.models import Listing, Merchant
+from pricing.names.listed import ListedPrice
+from pricing.offers.arrivals import is_first_import
+from pricing.price_rules import PriceObservation
+
+
+@transaction.atomic(savepoint=False)
+def record_update(
+    merchant: Merchant, update: ShopUpdate, attributes: Mapping[str, str], now: datetime
+) -> list[ListingResult]:
+    """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
+    # 1. Complete the update with what we know of its product, and lock its listings.
+    update = apply_product_state(merchant, update)
+    listings, only_exported = shop_products.find_for_webhook(
+        merchant, update.prices, removed=update.removed, handle=update.handle, now=now
+    )
+
+    # 2. Find the prices that visitors see, and hold back those in doubt.
+    by_source_id = {listing.source_id: listing for listing in listings.values()}
+    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, listings), by_source_id)
+    unpriced = list_waits.hold_prices(merchant, settled.doubted, listings, now=now)
+
+    # 3. Record the prices, and end the offers of the variants that have gone.
+    results = recording.record_prices(
+        merchant=merchant,
+        prices=[*settled.prices, *unpriced],
+        removed=update.removed,
+        removed_at=update.occurred_at,
+        remaining=[_source_id(system_id, listings) for system_id in update.remaining],
+        has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
+        attributes=attributes,
+        now=now,
+    )
+    if only_exported:
+        removal.remove_from_file(
+            merchant=merchant,
+            source_ids=only_exported,
+            withdrawal_reason=KeptReason.GONE.value,
+            at=update.occurred_at,
+            attributes=attributes,
+            now=now,
+        )
+
+    # 4. If we follow the shop, wait for its list to show the change.
+    list_waits.begin(
+        merchant, before=listings, certain=settled.prices, doubted=settled.doubted, awaited=update.awaited, now=now
+    )
+    if update.is_restored:
+        list_waits.note_restoring(merchant, settled.doubted)
+
+    results = _with_doubts(results, settled.doubted)
+    return _with_system_ids(results, listings)
+
+
+def observations_of(merchant: Merchant, update: ShopUpdate) -> list[PriceObservation]:
+    """Returns the observations that a webhook has for the current listings. Changes nothing."""
+    stored = shop_products.by_system_id(merchant.pk, [price.system_id for price in update.prices])
+    by_system_id = {listing.system_id: listing for listing in stored}
+    by_source_id = {listing.source_id: listing for listing in stored}
+    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, by_system_id), by_source_id)
+    return recording.observations_of(merchant, settled.prices)
+
+
+def _source_id(system_id: str, by_system_id: Mapping[str, Listing]) -> str:
+    """Returns the source ID of a product's listing. A new product gets its system ID."""
+    listing = by_system_id.get(system_id)
+    return listing.source_id if listing else system_id
+
+
+def _with_source_ids(prices: Sequence[ListedPrice], by_system_id: Mapping[str, Listing]) -> list[ListedPrice]:
+    return [replace(price, source_id=_source_id(price.source_id, by_system_id)) for price in prices]
+
+
+def _with_doubts(results: Sequence[ListingResult], doubted: Sequence[ListedPrice]) -> list[ListingResult]:
+    """Gives each doubted price the result TAX_UNCLEAR, also if its listing was recorded without a price."""
+    doubted_ids = [price.source_id for price in doubted]
+    certain = [result for result in results if result.source_id not in doubted_ids]
+    return certain + [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted_ids]
+
+
+def _with_system_ids(results: Sequence[ListingResult], by_system_id: Mapping[str, Listing]) -> list[ListingResult]:
+    system_ids = {listing.source_id: system_id for system_id, listing in by_system_id.items()}
+    return [replace(result, source_id=system_ids.get(result.source_id, result.source_id)) for result in results]

@@ -1,0 +1,392 @@
+"""Records a batch of one merchant's listings and their prices, such as a webhook or some rows of a price list.
+
+`_record` has the steps. A merchant has an offer for each wine and set of terms, which is withdrawn when its last
+listing loses its price.
+
+Lock order: listings → the lock for adding wines → wines → offers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from decimal import Decimal
+from types import SimpleNamespace
+from typing import NamedTuple
+
+from django.db import transaction
+from django.db.models import Q
+
+from pricing.events import CORRECTION_ATTRIBUTE
+from pricing.listings import identify, state, wine_offers, wine_store
+from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
+from pricing.listings.same_rows import RowName, may_be_other_lot
+from pricing.listings.shop_listings import FindInFile
+from pricing.listings.state import ColumnValues, RowDigests
+from pricing.listings.wine_offers import EndedListing
+from pricing.listings.years import settle_years
+from pricing.models import Listing, Merchant, Wine
+from pricing.names.listed import ListedPrice, MatchedBy
+from pricing.offers.services import ObservationResult, record_observations
+from pricing.price_rules import PriceObservation
+
+BY_MATCHER = (MatchedBy.NAME, MatchedBy.GTIN, MatchedBy.LWIN)
+
+
+@dataclass(frozen=True, slots=True)
+class FileContext:
+    """What a catalogue file tells about a batch of its rows. All IDs are source IDs."""
+
+    digests: Mapping[str, RowDigests] = field(default_factory=dict)
+    row_names: Mapping[str, RowName] = field(default_factory=dict)
+    find_listed: FindInFile | None = None  # tells which other listings the file has
+    is_whole_list: bool = False  # the listings that it lacks have gone
+    is_correction: bool = False  # a person says that the earlier data was misread: neither its wines nor prices count
+    lapses_unpriced: bool = False  # a row in stock without a price has not sold out; we could not read its price
+    no_arrivals: Collection[str] = ()  # these listings are not new at the shop, even if they are new to us
+
+
+NO_FILE = FileContext()
+
+
+@dataclass(frozen=True, slots=True)
+class _ListingBatch:
+    """The arguments of `record_prices`."""
+
+    merchant: Merchant
+    prices: Sequence[ListedPrice]
+    attributes: Mapping[str, str]
+    now: datetime
+    removed: str | None
+    removed_at: datetime
+    remaining: Collection[str]
+    has_arrivals: bool
+    file: FileContext
+
+
+class _LockedListing(NamedTuple):
+    """A listing that the batch changes in memory, and its columns before that."""
+
+    listing: Listing
+    before: ColumnValues
+
+    def has_changed(self, columns: Sequence[str] = state.COLUMNS) -> bool:
+        return any(getattr(self.listing, name) != self.before[name] for name in columns)
+
+
+class _CheckedPrice(NamedTuple):
+    """A price of the batch, once its listing has been saved with its wine."""
+
+    new: ListedPrice
+    listing: Listing
+    kept: KeptReason | None  # None if it is to be recorded
+    row_number: int | None  # None if it is no row of a file, or older than its listing
+    is_arrival: bool
+
+
+class _MergedMeanwhileError(Exception):
+    """A wine was merged into another after a listing was matched to it, and before it was locked."""
+
+
+def record_prices(
+    *,
+    merchant: Merchant,
+    prices: Sequence[ListedPrice],
+    attributes: Mapping[str, str],
+    now: datetime,
+    removed: str | None = None,
+    removed_at: datetime | None = None,
+    remaining: Collection[str] = (),
+    has_arrivals: bool = False,
+    file: FileContext = NO_FILE,
+) -> list[ListingResult]:
+    """Updates a merchant's listings and records their prices. Returns the results in the same order.
+
+    `prices` has each listing once.
+    `removed` is a system ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
+    since `removed_at`, except for those in `prices`. Their results follow at the end.
+    `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
+    `has_arrivals`: a listing that is new to us is also new at the shop.
+    """
+    batch = _ListingBatch(merchant, prices, attributes, now, removed, removed_at or now, remaining, has_arrivals, file)
+    while True:
+        try:
+            with transaction.atomic():
+                return _record(batch)
+        except _MergedMeanwhileError:
+            continue  # begin again, so that the wine that stays is found, and locked in the order of IDs
+
+
+def _record(batch: _ListingBatch) -> list[ListingResult]:
+    # 1. Lock the listings.
+    listings = _lock_listings(batch)
+    locked = {source_id: _LockedListing(each, state.column_values(each)) for source_id, each in listings.items()}
+
+    # 2. Update them in memory.
+    prices = settle_years(batch.merchant, batch.prices, listings)
+    _update_listings(batch, prices, listings)
+    gone = _remove_prices(batch, listings)
+
+    # 3. Find or add the wines of those that have none.
+    _unmatch_other_lots(batch.file, locked)
+    wine_changes = _identify(batch, locked.values())
+    wine_offers.separate_untaxed(batch.merchant, listings.values())
+
+    # 4. Save the listings, and what their wines have learnt from them.
+    changed = [each for each in locked.values() if each.has_changed()]
+    state.save([each.listing for each in changed])
+    wines = _lock_wines(locked.values())
+    wine_store.remember(wine_changes, now=batch.now, retagged=_find_retagged(changed, wines))
+
+    # 5. End the offers that the listings have left, and record the prices.
+    checked = [_check_price(batch, new, locked[new.source_id]) for new in prices]
+    ended = _find_ended(batch, changed, checked)
+    wine_offers.end_offers(batch.merchant, ended, wines, batch.attributes, batch.now)
+    outcomes = _record_offers(batch, checked, listings)
+
+    return _list_results(checked, outcomes, gone)
+
+
+def _lock_listings(batch: _ListingBatch) -> dict[str, Listing]:
+    """Creates missing listings and locks all of them. Returns them by source ID."""
+    source_ids = sorted(new.source_id for new in batch.prices)
+    assert len(set(source_ids)) == len(source_ids), "a listing comes twice"
+
+    condition = Q(source_id__any_of=[*source_ids, *batch.remaining])
+    if batch.removed is not None:
+        state.lock_removed(batch.merchant, batch.removed)
+        condition |= state.select_removed(batch.removed)
+
+    state.create_missing(batch.merchant, source_ids)
+    listings = state.locking_rows().filter(condition, merchant=batch.merchant)
+    return {listing.source_id: listing for listing in listings}
+
+
+def _update_listings(batch: _ListingBatch, prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
+    for new in prices:
+        digests = batch.file.digests.get(new.source_id)
+        state.update_listing(listings[new.source_id], new, digests, website=batch.merchant.website)
+
+    for source_id in batch.remaining:
+        if source_id in listings:
+            listings[source_id].price_digest = None  # so the next file does not take its row for unchanged
+
+
+def _remove_prices(batch: _ListingBatch, listings: Mapping[str, Listing]) -> list[str]:
+    """Takes the prices from the listings that the batch removes. Returns the source IDs of those that had one."""
+    still_sold = {new.source_id for new in batch.prices}.union(batch.remaining)
+    gone = []
+    for source_id in sorted(listings.keys() - still_sold):
+        had_price = state.remove_price(listings[source_id], batch.removed_at)
+        if had_price:
+            gone.append(source_id)
+    return gone
+
+
+def _unmatch_other_lots(file: FileContext, locked: Mapping[str, _LockedListing]) -> None:
+    """Clears the wines of listings whose IDs may now be those of other rows with the same cells."""
+    if file.is_correction:
+        return
+    for source_id in file.row_names:
+        listing, before = locked[source_id]
+        if listing.matched_by in BY_MATCHER and may_be_other_lot(source_id, listing.price, before["price"]):
+            listing.wine = None
+            listing.matched_by = ""
+
+
+def _identify(batch: _ListingBatch, locked: Iterable[_LockedListing]) -> wine_store.WineChanges:
+    """Gives the listings without a wine theirs, or sets them aside, in memory. Inserts the new wines."""
+    unmatched = [each for each in locked if not (each.listing.wine_id or each.listing.set_aside_at)]
+    if not unmatched:
+        return wine_store.WineChanges()
+    if batch.merchant.adds_wines:
+        identify.lock()
+
+    sent_prices = {new.source_id: new.price for new in batch.prices}
+    items = [_make_item(each, sent_prices.get(each.listing.source_id), batch.file) for each in unmatched]
+    identifier = identify.Identifier(
+        batch.merchant, now=batch.now, in_file=batch.file.find_listed, is_whole_list=batch.file.is_whole_list
+    )
+    findings = identifier.identify(items)
+    wine_store.save_wines(identifier.changes)
+
+    for each, found in zip(unmatched, findings, strict=True):
+        if found.wine:
+            each.listing.wine_id = found.wine.id
+            each.listing.matched_by = found.by
+        elif found.unlisted:
+            each.listing.set_aside_at = batch.now
+    return identifier.changes
+
+
+def _make_item(locked: _LockedListing, sent_price: Decimal | None, file: FileContext) -> identify.Item:
+    """Describes a listing for the matcher, with the clues that lead to the wine that it had.
+
+    A correction gives no such clues, unless a person chose that wine.
+    """
+    listing, before = locked
+    item = identify.item_of(listing)
+    if not item.price:  # a sold-out listing stores none
+        item = item._replace(price=sent_price)
+    if not file.is_correction:
+        item = item._replace(row_name=file.row_names.get(item.source_id))
+
+    was_misread = file.is_correction and before["matched_by"] != MatchedBy.PERSON
+    if was_misread or not before["wine_id"]:
+        return item
+
+    old_details = state.listing_details(SimpleNamespace(**before))
+    old_item = identify.Item(item.source_id, old_details, before["price"], before["currency"])
+    return item._replace(before=old_item, wine_id=before["wine_id"], matched_by=before["matched_by"])
+
+
+def _lock_wines(locked: Collection[_LockedListing]) -> dict[str, Wine]:
+    """Locks the listings' wines, so that none can be retired, and their previous wines, whose offers may end.
+
+    Gives each listing its locked wine. Raises _MergedMeanwhileError.
+    """
+    old_wine_ids = {each.before["wine_id"] for each in locked}
+    new_wine_ids = {each.listing.wine_id for each in locked}
+    wines = wine_offers.lock_wines(old_wine_ids | new_wine_ids)
+
+    for listing, before in locked:
+        if not listing.wine_id:
+            continue
+        listing.wine = wines[listing.wine_id]
+        is_newly_matched = listing.wine_id != before["wine_id"]
+        if is_newly_matched and listing.wine.merged_into_id:
+            raise _MergedMeanwhileError
+    return wines
+
+
+def _find_retagged(changed: Iterable[_LockedListing], wines: Mapping[str, Wine]) -> list[Wine]:
+    """Returns the wines that have gained or lost a category or tags."""
+    wine_ids = set()
+    for each in changed:
+        if not each.has_changed(("wine_id", "category", "tags")):
+            continue
+        listing, before = each
+        if before["category"] or before["tags"]:
+            wine_ids.add(before["wine_id"])
+        if listing.category or listing.tags:
+            wine_ids.add(listing.wine_id)
+    return [wines[wine_id] for wine_id in wine_ids if wine_id]
+
+
+def _check_price(batch: _ListingBatch, new: ListedPrice, locked: _LockedListing) -> _CheckedPrice:
+    listing = locked.listing
+    digests = batch.file.digests.get(new.source_id)
+    is_current = listing.occurred_at == new.occurred_at
+    may_be_arrival = batch.has_arrivals and new.source_id not in batch.file.no_arrivals
+    return _CheckedPrice(
+        new=new,
+        listing=listing,
+        kept=find_kept_reason(listing, new),
+        row_number=digests.n if digests and is_current else None,
+        is_arrival=may_be_arrival and _is_newly_listed(listing, locked.before),
+    )
+
+
+def _is_newly_listed(listing: Listing, before: ColumnValues) -> bool:
+    """Returns whether a listing had no price before, or now has another vintage.
+
+    Many shops sell the next vintage under the ID of the last.
+    """
+    is_next_vintage = before["vintage"] is not None and listing.vintage not in (None, before["vintage"])
+    return before["price"] is None or is_next_vintage
+
+
+def _find_ended(
+    batch: _ListingBatch, changed: Iterable[_LockedListing], checked: Sequence[_CheckedPrice]
+) -> list[EndedListing]:
+    """Returns the offers that changed listings have left."""
+    reasons = {each.new.source_id: each.kept for each in checked if each.kept}
+    row_numbers = {each.new.source_id: each.row_number for each in checked if each.row_number is not None}
+    last_row = max(row_numbers.values(), default=0)
+    repriced = [each for each in changed if each.has_changed(state.PRICE_COLUMNS)]
+
+    ended = []
+    for listing, before in repriced:
+        reason = reasons.get(listing.source_id, KeptReason.GONE)
+        since = listing.occurred_at or batch.now
+        if listing.source_id in row_numbers:  # in a file, offers end after the batch's last row
+            since = wine_offers.row_time(since, last_row)
+        ended += wine_offers.find_ended(
+            listing,
+            old_wine_id=before["wine_id"],
+            old_terms=before["terms"],
+            reason=reason,
+            since=since,
+            is_lapse=_is_lapse(reason, batch.file),
+        )
+    return _drop_priced_in_file(ended, checked)
+
+
+def _is_lapse(reason: KeptReason, file: FileContext) -> bool:
+    """Returns whether an offer ends although we do not know that it has sold out."""
+    if reason is KeptReason.NO_PRICE:
+        return file.lapses_unpriced
+    return reason is KeptReason.UNMATCHED
+
+
+def _drop_priced_in_file(ended: Iterable[EndedListing], checked: Iterable[_CheckedPrice]) -> list[EndedListing]:
+    """Leaves out the offers that a row of the file gives a price. They stay, whichever other listings end."""
+    priced_rows = [each.listing for each in checked if not each.kept and each.row_number is not None]
+    staying = {(listing.wine_id, listing.terms) for listing in priced_rows}
+    return [each for each in ended if each.wine_terms not in staying]
+
+
+def _record_offers(
+    batch: _ListingBatch, checked: Iterable[_CheckedPrice], listings: Mapping[str, Listing]
+) -> dict[str, ObservationResult]:
+    """Records the prices that are not kept, and publishes their events. Returns the outcomes by source ID."""
+    offered = [each for each in checked if not each.kept]
+    prices = [each.new for each in offered]
+    row_numbers = [each.row_number for each in offered]
+
+    observations = [make_observation(each.listing, each.new) for each in offered]
+    arrivals = [observed.wine_terms for observed, each in zip(observations, offered, strict=True) if each.is_arrival]
+
+    # If several listings are one offer, the cheapest sets its price.
+    observations = wine_offers.order_observations(batch.merchant, observations, row_numbers)
+    observations = wine_offers.prefer_cheaper_products(batch.merchant, observations, prices, listings)
+
+    outcomes = record_observations(
+        merchant=batch.merchant,
+        observations=observations,
+        attributes=batch.attributes,
+        own_attributes=[_event_attributes(new) for new in prices],
+        trusted=batch.file.is_correction,
+        newly_listed=arrivals,
+        now=batch.now,
+    )
+    return {new.source_id: outcome for new, outcome in zip(prices, outcomes, strict=True)}
+
+
+def _event_attributes(new: ListedPrice) -> dict[str, str]:
+    if new.is_restated:
+        return {"listing": new.source_id, CORRECTION_ATTRIBUTE: "tax"}
+    return {"listing": new.source_id}
+
+
+def _list_results(
+    checked: Iterable[_CheckedPrice], outcomes: Mapping[str, ObservationResult], gone: Iterable[str]
+) -> list[ListingResult]:
+    results = []
+    for each in checked:
+        source_id = each.new.source_id
+        results.append(ListingResult(source_id, outcomes.get(source_id), each.kept))
+    for source_id in gone:
+        results.append(ListingResult(source_id, None, KeptReason.GONE))
+    return results
+
+
+def observations_of(merchant: Merchant, prices: Sequence[ListedPrice]) -> list[PriceObservation]:
+    """Returns the observations that `record_prices` would record for the current listings. Changes nothing."""
+    ids = [price.source_id for price in prices]
+    rows = Listing.objects.filter(merchant=merchant, source_id__in=ids).select_related("wine")
+    listings = {listing.source_id: listing for listing in rows}
+    prices = settle_years(merchant, prices, listings)
+    known = [(listings[price.source_id], price) for price in prices if price.source_id in listings]
+    return [make_observation(listing, price) for listing, price in known if find_kept_reason(listing, price) is None]

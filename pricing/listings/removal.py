@@ -1,0 +1,88 @@
+"""Ends the offers of listings that are missing from a merchant's file or a followed shop's list."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
+
+from django.db import transaction
+
+from pricing.listings import state, wine_offers
+from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
+from pricing.models import Listing, Merchant
+
+MISSING_REASON = "missing from the shop’s list"
+REPLACED_REASON = "listed under another ID"
+
+
+def mark_missing(
+    *, merchant: Merchant, source_ids: Sequence[str], at: datetime, attributes: Mapping[str, str], now: datetime
+) -> list[str]:
+    """Marks listings that a followed shop does not list. Returns those that were missing at the last check too.
+
+    The offers of the others lapse: a shop's pages may change while we read them, so we do not know that they sold out.
+    """
+    with transaction.atomic():
+        rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
+        listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
+        new = [listing for listing in listings if listing.missing_since is None]
+        for listing in new:
+            listing.missing_since = at
+            listing.details_digest = listing.price_digest = None
+            state.remove_price(listing, at)
+        state.save(new)
+        ended = _find_without_price(new, at, MISSING_REASON, is_lapse=True)
+        wines = lock_wines(listing.wine_id for listing in new)
+        wine_offers.end_offers(merchant, ended, wines, attributes, now)
+    return [listing.source_id for listing in listings if listing not in new]
+
+
+def remove_from_file(
+    *,
+    merchant: Merchant,
+    source_ids: Sequence[str],
+    withdrawal_reason: str | None,
+    at: datetime,
+    attributes: Mapping[str, str],
+    now: datetime,
+    is_lapse: bool = False,
+) -> list[str]:
+    """Marks listings as no longer in the merchant's file. With a `withdrawal_reason` they also lose their price.
+
+    So does a listing whose title has got a new ID. Returns the IDs of the wines whose offers were withdrawn.
+    """
+    with transaction.atomic():
+        rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
+        listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
+        for listing in listings:
+            listing.in_file = False
+            listing.details_digest = listing.price_digest = None
+            listing.missing_since = None
+        gone = listings if withdrawal_reason else _find_replaced(merchant, listings)
+        for listing in gone:
+            state.remove_price(listing, at)
+        state.save(listings)
+        if not gone:
+            return []
+        wines = lock_wines(listing.wine_id for listing in gone)
+        ended = _find_without_price(gone, at, withdrawal_reason or REPLACED_REASON, is_lapse=is_lapse)
+        return wine_offers.end_offers(merchant, ended, wines, attributes, now)
+
+
+def _find_replaced(merchant: Merchant, missing: Sequence[Listing]) -> list[Listing]:
+    """Returns the listings whose offer the file has under the same title and a newer ID."""
+    wine_ids = {each.wine_id for each in missing if each.wine_id}
+    listed = Listing.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, in_file=True).order_by("pk")
+    missing_ids = {each.pk for each in missing}
+    newest = {(each.wine_id, each.terms, each.title): each.pk for each in listed if each.pk not in missing_ids}
+    return [each for each in missing if newest.get((each.wine_id, each.terms, each.title), 0) > each.pk]
+
+
+def _find_without_price(
+    listings: Iterable[Listing], at: datetime, reason: str, *, is_lapse: bool
+) -> list[EndedListing]:
+    return [
+        EndedListing(each.wine_id, each.terms, at, reason, is_lapse, ShopProduct.of(each))
+        for each in listings
+        if each.wine_id and each.price is None
+    ]
