@@ -4,7 +4,8 @@ Every word that tells wines apart must be on both sides. A place, tier or the li
 rest names the wine by itself, but must never conflict.
 
 Above each rule are two titles that it is for, with their verdict. “by” gives the field for the producer, and “in” the
-category. tests/pricing/test_likeness_examples.py checks the verdict, and that it would be another without the rule.
+category. tests/pricing/names/test_likeness_examples.py checks the verdict, and that it would be another without the
+rule.
 """
 
 from __future__ import annotations
