@@ -1,3 +1,9 @@
+"""Assembles the site from its apps. ARCHITECTURE.md lists its packages.
+
+A command starts in `cli.py`, and a web server in `wsgi.py`. Both load `settings.py`, which names `urls.py` for pages,
+`routes.py` for messages and `schedule.py` for jobs. A site without a Postgres of its own uses `embedded_postgres.py`.
+"""
+
 import sys
 from importlib.util import find_spec
 
