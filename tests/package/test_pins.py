@@ -27,6 +27,14 @@ def test_an_outdated_pin_is_a_warning(
     )
 
 
+def test_a_version_that_a_test_tool_does_not_accept_is_not_advised(monkeypatch, tmp_path):
+    newest_of_file = {pins.DEPLOYED: "held==2\nfree==2\n", pins.TESTED: "held==1\nfree==2\ntool==1\n"}
+    (tmp_path / pins.DEPLOYED).write_text("held==1\nfree==1\n")
+    monkeypatch.setattr(pins, "ROOT", tmp_path)
+    monkeypatch.setattr(pins, "compile_pins", lambda name, to: to.write_text(newest_of_file[name]))
+    assert pins.outdated() == ["free 1 → 2"]
+
+
 def test_without_an_index_the_comparison_is_skipped(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

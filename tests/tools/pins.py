@@ -39,10 +39,10 @@ def compile_pins(name: str, to: Path, *, as_tested: bool = False) -> None:
 
 
 def outdated() -> list[str]:
-    """Returns a line for each deployed package that has a newer version. Raises CalledProcessError without an index."""
+    """Returns a line for each deployed pin that `main` would raise. Raises CalledProcessError without an index."""
     with TemporaryDirectory() as folder:
-        newest = Path(folder) / DEPLOYED
-        compile_pins(DEPLOYED, newest)
+        newest = Path(folder) / "pins.txt"
+        compile_pins(TESTED, newest)  # a test tool may hold a deployed package back
         new = read_pins(newest)
     old = read_pins(ROOT / DEPLOYED)
     return [f"{name} {old[name]} → {version}" for name, version in new.items() if old.get(name, version) != version]
