@@ -5,7 +5,6 @@ from __future__ import annotations
 import html
 import re
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
@@ -17,7 +16,7 @@ from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle, read_packing
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
 from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
-from pricing.names.stated_terms import StatedTerms, split_terms, split_title
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
 from pricing.names.stated_years import StatedYears, choose_year
 from pricing.price_rules import PriceObservation
 from pricing.terms import Basis, Terms
@@ -26,6 +25,9 @@ from pricing.text import fold
 # Texts in `unclear` are stored and compared: with another wording, a listing's details count as changed.
 DIFFERENT_SIZES = "The listing names different sizes."
 MAX_TITLE_LENGTH = 500  # as in the table of listings
+_MAX_VINTAGE_LENGTH = 20  # of an unclear one that is added to the title
+_STANDARD_BOTTLE = Packing(1, BOTTLE_ML)
+_NO_LWIN = Lwin("")
 _DIGITS = re.compile("[0-9]{2}")
 _TAG = re.compile(r"<[^<>]{1,200}>")
 
@@ -105,6 +107,17 @@ class ListedPrice:
         return bool(self.system_id or self.handle)
 
 
+class _TitleParts(NamedTuple):
+    """What a title states. `unclear` says why its size cannot be read."""
+
+    terms: StatedTerms
+    without_terms: str
+    name: str
+    vintage: Vintage | None
+    packing: Packing | None
+    unclear: str
+
+
 def observe(
     wine_id: str, price: Decimal, currency: str, occurred_at: datetime, *, terms: str, **more: Any
 ) -> PriceObservation:
@@ -137,55 +150,40 @@ def read_listing(
     `size` is a text about the size only, such as the name of a variant. `terms` are the merchant's words from a
     column header, section or cell. `is_per_bottle`: the price is for one bottle, whatever pack the texts name.
     """
-    title, unclear, from_vintage = strip_html(title), "", None
+    title = strip_html(title)
     try:
-        from_vintage = read_vintage(vintage) if vintage else None
+        field_vintage = read_vintage(vintage)
     except UnclearVintageError:
-        if _DIGITS.search(vintage) and vintage not in title:  # “2019/20” tells this wine from “2021/22”
-            title = f"{title[: MAX_TITLE_LENGTH - 21]} {vintage[:20]}"
-    (in_title, bare_title), (in_size, size) = split_title(title), split_terms(size)
-    try:
-        from_title = read_title(bare_title)
-    except UnclearSizeError as error:
-        from_title = read_name_and_vintage(fold(bare_title))
-        unclear = f"size: {error}"
-    from_size, from_lwin, valid_gtin = None, Lwin(""), ""
-    try:
-        from_size = read_packing(size) if size.strip() else None
-    except UnclearSizeError as error:
-        unclear = f"size: {error}"
-    if from_size and unclear and _is_explained(bare_title, from_size):
-        unclear = ""
-    if from_size == Packing(1, BOTTLE_ML) and from_title.packing and from_title.packing.pack == 1:
-        from_size = from_title.packing  # some shops fill in the standard bottle for every product
-    with suppress(InvalidCodeError):
-        from_lwin = read_lwin(lwin) if lwin else from_lwin
-    with suppress(InvalidCodeError):
-        valid_gtin = read_gtin(gtin) if gtin else ""
-    packing, is_certain = _choose_packing(from_size, from_lwin.packing, from_title.packing)
-    if packing and packing.pack > 1 and is_per_bottle:
-        packing = Packing(1, packing.size_ml)
-    elif packing and packing.pack > 1 and names_one_bottle(size):  # a variant of a product that is named after its case
-        packing, is_certain = None, False
-    around = (split_terms(terms)[0], split_title(category.partition(",")[0])[0])
-    basis, tax, gift_box = _choose_terms((in_size, in_title), around, tax)
-    from_field = from_vintage or from_lwin.vintage
-    years = StatedYears(_year(from_title.vintage), _year(from_field), is_vintage_selected or bool(wine_id))
+        field_vintage = None
+        title = _add_unclear_vintage(title, vintage)
+
+    from_title = _read_title_parts(title)
+    from_lwin = _read_valid_lwin(lwin)
+    size_terms, bare_size = split_terms(size)
+
+    packing, unclear = _choose_packing(from_title, bare_size, from_lwin.packing, is_per_bottle=is_per_bottle)
+    chosen_vintage, years = _choose_vintage(
+        from_title.vintage, field_vintage or from_lwin.vintage, is_selected=is_vintage_selected or bool(wine_id)
+    )
+    basis, chosen_tax, gift_box = _choose_terms(
+        own=[size_terms, from_title.terms], around=_read_terms_around(terms, category), field_tax=tax
+    )
+
     return ListingDetails(
         title=title,
         name=from_title.name,
-        vintage=Vintage(choose_year(years)) if years.disagree else from_field or from_title.vintage,
+        vintage=chosen_vintage,
         packing=packing,
-        gtin=valid_gtin,
+        gtin=_read_valid_gtin(gtin),
         lwin=from_lwin.wine,
         wine_id=wine_id,
-        unclear=unclear or ("" if is_certain else DIFFERENT_SIZES),
+        unclear=unclear,
         producer=producer,
         category=category,
         tags=tags,
         basis=basis,
         gift_box=gift_box,
-        tax=tax,
+        tax=chosen_tax,
         years=years,
     )
 
@@ -197,33 +195,86 @@ def with_terms_of_title(listed: ListingDetails) -> ListingDetails:
     return replace(listed, basis=listed.basis or read.basis, tax=listed.tax or read.tax, gift_box=gift_box)
 
 
-def _year(vintage: Vintage | None) -> int | None:
-    return vintage.year if vintage else None
-
-
-def _choose_terms(own: Sequence[StatedTerms], around: Sequence[StatedTerms], tax: str) -> tuple[Basis, str, bool]:
-    """Returns basis, tax and gift box from a listing's `own` words, those `around` it, and its field for `tax`.
-
-    Only its own words make EX_VAT a basis: a whole list without tax has ordinary offers.
-    """
-    if not any(map(any, (*own, *around))):  # nearly always
-        return Basis.ORDINARY, tax, False
-    own_tax = next((each.tax for each in own if each.tax), TAX_UNKNOWN)
-    bases = {each.basis for each in own} | {each.basis for each in around if not own_tax or each.basis != Basis.IN_BOND}
-    if own_tax == TAX_EXCLUDED:
-        bases.add(Basis.EX_VAT)
-    basis = next((each for each in (Basis.EN_PRIMEUR, Basis.IN_BOND, Basis.EX_VAT) if each in bases), Basis.ORDINARY)
-    if bases & {Basis.IN_BOND, Basis.EX_VAT}:
-        tax = TAX_EXCLUDED
-    tax = tax or own_tax or next((each.tax for each in around if each.tax), TAX_UNKNOWN)
-    return basis, tax, any(each.gift_box for each in (*own, *around))
-
-
 def strip_html(text: str) -> str:
     """Converts HTML, which shop systems put into names, to text: `Ch&acirc;teau <b>Montrose</b>`."""
     if "&" in text:
         text = html.unescape(html.unescape(text))  # some feeds escape twice
     return " ".join(_TAG.sub(" ", text).split()) if "<" in text else text
+
+
+def _add_unclear_vintage(title: str, vintage: str) -> str:
+    """Adds a field such as “2019/20” to the title, since it tells this wine from “2021/22”."""
+    if vintage in title or not _DIGITS.search(vintage):
+        return title
+    room = MAX_TITLE_LENGTH - _MAX_VINTAGE_LENGTH - len(" ")
+    return f"{title[:room]} {vintage[:_MAX_VINTAGE_LENGTH]}"
+
+
+def _read_title_parts(title: str) -> _TitleParts:
+    terms, without_terms = split_title(title)
+    unclear = ""
+    try:
+        parts = read_title(without_terms)
+    except UnclearSizeError as error:
+        parts = read_name_and_vintage(fold(without_terms))
+        unclear = f"size: {error}"
+    return _TitleParts(terms, without_terms, parts.name, parts.vintage, parts.packing, unclear)
+
+
+def _read_valid_lwin(text: str) -> Lwin:
+    try:
+        return read_lwin(text) if text else _NO_LWIN
+    except InvalidCodeError:
+        return _NO_LWIN
+
+
+def _read_valid_gtin(text: str) -> str:
+    try:
+        return read_gtin(text) if text else ""
+    except InvalidCodeError:
+        return ""
+
+
+def _choose_packing(
+    title: _TitleParts, size: str, from_lwin: Packing | None, *, is_per_bottle: bool
+) -> tuple[Packing | None, str]:
+    """Returns the packing, and why it is unclear or "".
+
+    The field for the size comes first, then the LWIN, then the title. But a case never loses against a single bottle.
+    """
+    from_field, unclear = _read_size_field(size, title)
+    stated = [each for each in (from_field, from_lwin, title.packing) if each]
+    if not stated:
+        return None, unclear
+    cases = [each for each in stated if each.pack > 1]
+    if not cases:
+        return stated[0], unclear
+
+    case = cases[0]
+    bottle = Packing(1, case.size_ml)
+    if any(each not in (case, bottle) for each in stated):  # “Magnum” and “6 x 75cl”
+        return None, unclear or DIFFERENT_SIZES
+    if is_per_bottle:
+        return bottle, unclear
+    if names_one_bottle(size):  # a variant of a product that is named after its case
+        return None, unclear or DIFFERENT_SIZES
+    return case, unclear
+
+
+def _read_size_field(size: str, title: _TitleParts) -> tuple[Packing | None, str]:
+    """Returns the packing that the field stands for, and what remains unclear in the field or the title."""
+    if not size.strip():
+        return None, title.unclear
+    try:
+        packing = read_packing(size)
+    except UnclearSizeError as error:
+        return None, f"size: {error}"
+
+    if title.unclear and not _is_explained(title.without_terms, packing):
+        return packing, title.unclear
+    if packing == _STANDARD_BOTTLE and title.packing and title.packing.pack == 1:
+        return title.packing, ""  # some shops fill in the standard bottle for every product
+    return packing, ""
 
 
 def _is_explained(title: str, stated: Packing) -> bool:
@@ -235,11 +286,56 @@ def _is_explained(title: str, stated: Packing) -> bool:
         return False
 
 
-def _choose_packing(*found: Packing | None) -> tuple[Packing | None, bool]:
-    """Returns the first packing, and whether it is certain. A pack never loses against a single bottle."""
-    packings = [each for each in found if each]
-    pack = next((each for each in packings if each.pack > 1), None)
-    if pack is None:
-        return next(iter(packings), None), True
-    is_certain = all(each in (pack, Packing(1, pack.size_ml)) for each in packings)
-    return pack if is_certain else None, is_certain
+def _choose_vintage(
+    from_title: Vintage | None, from_field: Vintage | None, *, is_selected: bool
+) -> tuple[Vintage | None, StatedYears]:
+    """Returns the vintage, and the years that it was chosen from."""
+    years = StatedYears(_year(from_title), _year(from_field), is_selected)
+    if years.disagree:
+        return Vintage(choose_year(years)), years
+    return from_field or from_title, years
+
+
+def _year(vintage: Vintage | None) -> int | None:
+    return vintage.year if vintage else None
+
+
+def _read_terms_around(label: str, category: str) -> list[StatedTerms]:
+    """Returns the terms of a column header, section or cell, and those of the category's first part."""
+    in_label, _ = split_terms(label)
+    in_category, _ = split_title(category.partition(",")[0])
+    return [in_label, in_category]
+
+
+def _choose_terms(
+    *, own: Sequence[StatedTerms], around: Sequence[StatedTerms], field_tax: str
+) -> tuple[Basis, str, bool]:
+    """Returns basis, tax and gift box from a listing's `own` words, those `around` it, and its field for the tax."""
+    stated = [*own, *around]
+    if set(stated) == {NO_TERMS}:  # nearly always
+        return Basis.ORDINARY, field_tax, False
+
+    bases = _find_bases(own, around)
+    basis = next((each for each in (Basis.EN_PRIMEUR, Basis.IN_BOND, Basis.EX_VAT) if each in bases), Basis.ORDINARY)
+    gift_box = any(each.gift_box for each in stated)
+    if bases & {Basis.IN_BOND, Basis.EX_VAT}:
+        return basis, TAX_EXCLUDED, gift_box
+    return basis, field_tax or _first_tax(stated), gift_box
+
+
+def _find_bases(own: Sequence[StatedTerms], around: Sequence[StatedTerms]) -> set[Basis]:
+    """Returns each basis that applies to a listing.
+
+    Only its own words make EX_VAT a basis: a whole list without tax has ordinary offers.
+    """
+    bases = {each.basis for each in around}
+    own_tax = _first_tax(own)
+    if own_tax:  # “incl. VAT” in a section “In bond”
+        bases.discard(Basis.IN_BOND)
+    if own_tax == TAX_EXCLUDED:
+        bases.add(Basis.EX_VAT)
+    return bases | {each.basis for each in own}
+
+
+def _first_tax(stated: Sequence[StatedTerms]) -> str:
+    return next((each.tax for each in stated if each.tax), TAX_UNKNOWN)
