@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 
 from pricing.names.bottle_sizes import states_weight
 from pricing.names.details import OLDEST_USUAL_VINTAGE, SEVERAL_YEARS, find_years
@@ -95,37 +96,51 @@ def _is_given_name(word: str) -> bool:
     return is_initial or any(term.kind is WordKind.GIVEN_NAME for term in list_terms(word))
 
 
+@dataclass(slots=True)
+class _WineSigns:
+    """What speaks for wine in a product's title and category."""
+
+    title_kinds: set[WordKind]
+    has_year: bool
+    has_grape: bool
+    has_region: bool
+    is_filed_by_kind: bool  # under “Red” or “Rioja”
+    is_filed_as_wine: bool
+
+
 def is_wine(listed: ListingDetails) -> bool | None:
-    """Returns None if nothing tells. The category comes first; its later parts are often tags, such as “cheese”."""
-    first_part = listed.category.partition(",")[0]
-    if _is_for_other_products(first_part) or (listed.packing is None and states_weight(listed.title)):
+    """Returns whether a product is wine, or None if nothing tells. The first rule that fits decides."""
+    product_type = listed.category.partition(",")[0]  # the later parts are often tags, such as “cheese”
+    if _is_for_other_products(product_type):
         return False
-    category, product_type = read_category(listed.category), read_category(first_part)
-    terms = list_terms(listed.title)
-    kinds = {term.kind for term in terms}
-    has_year, has_grape = bool(listed.vintage and listed.vintage.year), not kinds.isdisjoint(GRAPES)
-    has_region = any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms)
-    has_kind, is_called_wine = _names_kind_of_wine(category, product_type), WordKind.WINE in category.kinds
-    is_spirits_size = listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
-    begins_as_wine = bool(_BEGINS_AS_WINE.match(listed.name))
-    if _SUBSCRIPTION.search(fold(f"{listed.title}, {first_part}")):
-        # “Wine Club Pinot Noir 2021” is a bottle for its members.
-        return has_year and (has_grape or has_region or WordKind.ESTATE in kinds)
-    if WordKind.ACCESSORY in kinds:  # “Looking Glass Merlot 2020”, but not “Brut 2012 gift set”
-        return has_year and has_kind and WordKind.PACKAGING not in kinds
-    is_other_goods = bool(_OTHER_GOODS.search(listed.name))  # “Rotwein-Sauce”, but not “El Sauce Malbec 2020”
-    if is_other_goods and has_year + has_grape + has_region + has_kind + is_called_wine < 2:
+    if listed.packing is None and states_weight(listed.title):  # “Comté 250 g”
         return False
-    if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet”, but not “Grappa di Moscato”
-        names_barrel = bool(_SPIRITS_BARREL.search(listed.name))
-        return not is_spirits_size and (has_year or names_barrel) + has_grape + has_kind + is_called_wine > 1
-    if has_kind or is_called_wine:
-        return is_called_wine or has_year or has_region or has_grape or not is_spirits_size
-    if category.kinds & _NOT_WINE or (is_spirits_size and not begins_as_wine):
-        return has_grape and has_year
-    is_filed_elsewhere = bool(listed.category) and not product_type.kinds
-    has_sign = kinds & _SIGNS_OF_WINE or (kinds & _WEAK_SIGNS and not is_filed_elsewhere)
-    return True if has_sign or _is_named_like_wine(listed, has_region=has_region) else None
+
+    # A product that names something else needs several signs of wine.
+    signs = _read_signs(listed, product_type)
+    if _SUBSCRIPTION.search(fold(f"{listed.title}, {product_type}")):
+        return _is_bottle_for_members(signs)
+    if WordKind.ACCESSORY in signs.title_kinds:
+        return _is_wine_named_after_accessory(signs)
+    if _is_other_goods(listed, signs):
+        return False
+    if WordKind.OTHER_DRINK in signs.title_kinds:
+        return _is_wine_named_after_drink(listed, signs)
+
+    # Then its category and size decide.
+    if signs.is_filed_as_wine:
+        return True
+    if signs.is_filed_by_kind and _has_spirits_size(listed):  # 70 cl under “White” may be rum
+        return signs.has_year or signs.has_region or signs.has_grape
+    if signs.is_filed_by_kind:
+        return True
+    if _is_sold_like_other_product(listed):
+        return signs.has_grape and signs.has_year
+
+    # Nothing speaks against wine, so one sign is enough.
+    if _has_wine_term(listed, signs, product_type) or _is_named_like_wine(listed, has_region=signs.has_region):
+        return True
+    return None
 
 
 def _is_for_other_products(product_type: str) -> bool:
@@ -134,6 +149,68 @@ def _is_for_other_products(product_type: str) -> bool:
     if WordKind.ACCESSORY in kinds or (WordKind.OTHER_DRINK in kinds and WordKind.WINE not in kinds):
         return True
     return read_category(product_type.rpartition(">")[2]).kinds == {WordKind.OTHER_DRINK}
+
+
+def _read_signs(listed: ListingDetails, product_type: str) -> _WineSigns:
+    category = read_category(listed.category)
+    terms = list_terms(listed.title)
+    kinds = {term.kind for term in terms}
+    return _WineSigns(
+        title_kinds=kinds,
+        has_year=bool(listed.vintage and listed.vintage.year),
+        has_grape=not kinds.isdisjoint(GRAPES),
+        has_region=any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms),
+        is_filed_by_kind=_names_kind_of_wine(category, read_category(product_type)),
+        is_filed_as_wine=WordKind.WINE in category.kinds,
+    )
+
+
+def _is_bottle_for_members(signs: _WineSigns) -> bool:
+    """Returns True for “Wine Club Pinot Noir 2021”, but not for “Wine Club 2021”."""
+    return signs.has_year and (signs.has_grape or signs.has_region or WordKind.ESTATE in signs.title_kinds)
+
+
+def _is_wine_named_after_accessory(signs: _WineSigns) -> bool:
+    """Returns True for “Looking Glass Merlot 2020” under “Red”, but never for “Brut 2012 gift set”."""
+    return signs.has_year and signs.is_filed_by_kind and WordKind.PACKAGING not in signs.title_kinds
+
+
+def _is_other_goods(listed: ListingDetails, signs: _WineSigns) -> bool:
+    """Returns True for “Rotwein-Sauce”, but not for “El Sauce Malbec 2020”."""
+    if _at_least_two(signs.has_year, signs.has_grape, signs.has_region, signs.is_filed_by_kind, signs.is_filed_as_wine):
+        return False
+    return bool(_OTHER_GOODS.search(listed.name))
+
+
+def _is_wine_named_after_drink(listed: ListingDetails, signs: _WineSigns) -> bool:
+    """Returns True for “Bourbon Barrel Cabernet”, but not for “Grappa di Moscato”."""
+    if _has_spirits_size(listed):
+        return False
+    has_year_or_barrel = signs.has_year or bool(_SPIRITS_BARREL.search(listed.name))
+    return _at_least_two(has_year_or_barrel, signs.has_grape, signs.is_filed_by_kind, signs.is_filed_as_wine)
+
+
+def _at_least_two(*conditions: bool) -> bool:
+    return sum(conditions) >= 2
+
+
+def _has_spirits_size(listed: ListingDetails) -> bool:
+    return listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
+
+
+def _is_sold_like_other_product(listed: ListingDetails) -> bool:
+    """Returns True for the category “Offers, Whisky” and for “Reserva 70cl”, but not for “Vino Reserva 70cl”."""
+    if read_category(listed.category).kinds & _NOT_WINE:
+        return True
+    return _has_spirits_size(listed) and not _BEGINS_AS_WINE.match(listed.name)
+
+
+def _has_wine_term(listed: ListingDetails, signs: _WineSigns, product_type: str) -> bool:
+    """Returns True for “Merlot” and “Château”, and for “Reserve” unless it is filed under a type that we don't know."""
+    if signs.title_kinds & _SIGNS_OF_WINE:
+        return True
+    is_filed_elsewhere = bool(listed.category) and not read_category(product_type).kinds
+    return bool(signs.title_kinds & _WEAK_SIGNS) and not is_filed_elsewhere
 
 
 def _is_named_like_wine(listed: ListingDetails, *, has_region: bool) -> bool:
