@@ -25,34 +25,35 @@ def is_still_same_wine(
     The caller has compared vintage and size. Unknown new words may be a promotion or another wine: the price tells.
     `by_person`: an operator has matched the listing. `fixed_colour` is the wine's, if an operator has entered it.
     """
-    new, old = product.description, before.description
+    new = product.description
+    old = before.description
     if have_other_lwins(new, old):
         return False
-    if new.title != old.title and new.category == old.category and has_same_words(new, old):
+    if _is_only_rearranged(new, old):
         return True
-    factor = price_factor(product, {currency: [price] for currency, price in before.prices.items()}) or 1
-    if _has_new_colour(new.name, old.name):
-        is_expected = _is_expected(new.name, old.name, wine)
-        if _state_other_colours(new, old) or (factor > MAX_PRICE_FACTOR_OF_RECOLOURED and not is_expected):
-            return False
-        if not is_expected and _is_other_colour(product, old.name, wine, fixed_colour):
-            return False
-    old_name, own_name, *aliases = (_in_colour_of(new.name, each.name) for each in (old, *wine.descriptions))
-    if contradict(new.name, old_name):
+    if _is_other_wine_by_colour(product, before, wine, fixed_colour):
         return False
-    if contradict(new.name, own_name) and not (by_person or contradict(old_name, own_name)):
+
+    # The colour is settled, so the names are compared as if they all had the new one.
+    old_name = _in_colour_of(new.name, old.name)
+    own_name, *aliases = (_in_colour_of(new.name, each.name) for each in wine.descriptions)
+    if contradict(new.name, old_name):  # a Barolo becomes a Barbaresco
         return False
-    if new.name.spellings <= old.name.spellings and not new.name.words | new.name.places:
+    newly_contradicts_wine = contradict(new.name, own_name) and not contradict(old_name, own_name)
+    if newly_contradicts_wine and not by_person:
+        return False
+    if _has_lost_its_name(new.name, old.name):
         return True
+
     likeness = max(compare(new.name, each) for each in (old_name, own_name, *aliases))
-    if likeness >= (Likeness.RELATED if by_person else Likeness.LIKELY):
+    enough = Likeness.RELATED if by_person else Likeness.LIKELY
+    if likeness >= enough:  # “Ch. Montrose” becomes “Montrose, Saint-Estèphe”
         return True
-    if _list_words_but_colours(new) == _list_words_but_colours(old):
+    if _list_words_but_colours(new) == _list_words_but_colours(old):  # “Rioja” becomes “Rioja Tinto”
         return True
-    if new.name.is_second_wine != old.name.is_second_wine and factor > 1:
-        return False  # “Clos des Chênes” is more likely than “Coup de Cœur”
+
     is_related = likeness >= Likeness.RELATED or _extends_common_name(new, old) or _extends_common_name(old, new)
-    return is_related and factor <= MAX_PRICE_FACTOR_OF_REWORDED and not _names_other_wine(new, old)
+    return is_related and _has_price_of_reworded(product, before) and not _names_other_wine(new, old)
 
 
 def is_reworded(product: SoughtWine, before: SoughtWine) -> bool:
@@ -78,14 +79,59 @@ def _list_words_but_colours(described: Description) -> list[str]:
     return [part.value for part in split_name(described.clean_title) if part.kind is not WordKind.COLOUR]
 
 
+def _is_only_rearranged(new: Description, old: Description) -> bool:
+    """Returns True if “Château Montrose” becomes “MONTROSE, CHATEAU” in the same category."""
+    return new.title != old.title and new.category == old.category and has_same_words(new, old)
+
+
+def _has_lost_its_name(new: WineName, old: WineName) -> bool:
+    """Returns True if “Ch. Montrose 2016 75cl” becomes “2016 75cl”, which names no other wine."""
+    return not new.words and not new.places and new.spellings <= old.spellings
+
+
+def _has_price_of_reworded(product: SoughtWine, before: SoughtWine) -> bool:
+    """Returns whether the price has moved so little that words such as “our Christmas pick” are only a promotion."""
+    factor = _price_change_factor(product, before)
+    if product.description.name.is_second_wine != before.description.name.is_second_wine:
+        return factor == 1  # at any other price, “Clos des Chênes” is more likely than “Coup de Cœur”
+    return factor <= MAX_PRICE_FACTOR_OF_REWORDED
+
+
+def _price_change_factor(product: SoughtWine, before: SoughtWine) -> float:
+    """Returns how many times higher or lower the price is now, or 1 if that is unknown."""
+    old_prices = {currency: [price] for currency, price in before.prices.items()}
+    return price_factor(product, old_prices) or 1
+
+
+def _is_other_wine_by_colour(product: SoughtWine, before: SoughtWine, wine: KnownWine, fixed_colour: str) -> bool:
+    """Returns whether a colour that has come, gone or changed makes the listing another wine."""
+    new = product.description
+    old = before.description
+    if not _has_new_colour(new.name, old.name):
+        return False
+    if _state_other_colours(new, old):  # “Monthelie Rouge” becomes “Monthelie Blanc”
+        return True
+    if _is_expected(new.name, old.name, wine):  # “Barolo” becomes “Barolo Rosso”
+        return False
+
+    # “Monthelie” becomes “Monthelie Blanc”: we may only have guessed wrongly.
+    if _price_change_factor(product, before) > MAX_PRICE_FACTOR_OF_RECOLOURED:
+        return True
+    return _is_colour_disputed(product, old.name, wine, fixed_colour)
+
+
 def _has_new_colour(new: WineName, old: WineName) -> bool:
     return (new.colour, new.stated_colour, new.title_colours) != (old.colour, old.stated_colour, old.title_colours)
 
 
 def _is_expected(new: WineName, old: WineName, wine: KnownWine) -> bool:
     """Returns whether a name has the colour that we took the listing for. Titles leave out “red” most often."""
-    expected = wine.descriptions[0].name.colour or old.colour or ("red" if new.title_colours else new.colour)
-    return {new.colour or "red", *(new.title_colours - old.title_colours)} == {expected or "red"}
+    colour = new.colour or "red"
+    expected = wine.descriptions[0].name.colour or old.colour
+    if not expected:
+        expected = "red" if new.title_colours else colour
+    added = new.title_colours - old.title_colours
+    return colour == expected and added <= {expected}
 
 
 def _state_other_colours(one: Description, other: Description) -> bool:
@@ -102,10 +148,11 @@ def _state_other_colours(one: Description, other: Description) -> bool:
     added = more.name.title_colours - fewer.name.title_colours
     if added:
         return bool(stated) and stated not in added
-    return len({one.name.stated_colour, other.name.stated_colour} - {""}) > 1
+    are_both_stated = bool(one.name.stated_colour and other.name.stated_colour)
+    return are_both_stated and one.name.stated_colour != other.name.stated_colour
 
 
-def _is_other_colour(product: SoughtWine, old: WineName, wine: KnownWine, fixed_colour: str) -> bool:
+def _is_colour_disputed(product: SoughtWine, old: WineName, wine: KnownWine, fixed_colour: str) -> bool:
     """Returns whether more than a guess speaks against the colour that a listing has now."""
     new = product.description
     own, *aliases = wine.descriptions
