@@ -69,6 +69,21 @@ class _TitleTerms(NamedTuple):
     meant: frozenset[Term]
 
 
+@dataclass(slots=True)
+class _WineTerms:
+    """The terms of all a wine's titles and tags, by where they stand."""
+
+    in_titles: set[Term]
+    meant: set[Term]  # those in titles that are not part of a name
+    tagged: set[Term]
+    mentioned: set[Term]  # anywhere, even in noise such as “Red Label”
+    certain_grapes: set[Term]  # in titles, or in tags with a label: “Grape: Merlot”
+
+    @property
+    def stated(self) -> set[Term]:
+        return self.in_titles | self.tagged
+
+
 def read_stated(texts: OriginTexts) -> StatedTraits:
     return _weigh(frozenset(map(_read_title, texts.titles)), texts._replace(titles=(), producers=()))
 
@@ -86,26 +101,18 @@ def _read_title(title: str) -> _TitleTerms:
 
 @lru_cache(maxsize=5_000)  # without their names, many wines are alike
 def _weigh(titles: frozenset[_TitleTerms], texts: OriginTexts) -> StatedTraits:
-    meant = {term for title in titles for term in title.meant}
-    in_titles = {term for title in titles for term in title.usable}
-    everywhere = {term for title in titles for term in title.mentioned}.union(*map(list_terms, texts.tags))
+    """Settles a wine's places, then its styles and colour, then its grapes. Each step relies on those before."""
     statements = [each for tags in texts.tags for each in read_statements(tags)]
-    tagged = {term for each in statements for _, term in each.phrases if term}
-    of_grapes = [each for each in statements if each.topic is TagTopic.GRAPES]
+    terms = _collect_terms(titles, texts.tags, statements)
 
-    places = _find_places(texts, meant, statements, mentioned=_places(everywhere))
-    vague_places = _agreeing(_places(in_titles | tagged) - places, places)
-    certain_grapes = _grapes(in_titles) | _grapes(term for each in of_grapes for _, term in each.phrases)
-    column = texts.colour
-    if everywhere != in_titles and column not in _values(in_titles | tagged, WordKind.COLOUR, WordKind.STYLE):
-        stated_colour = _only(_values(tagged, WordKind.COLOUR)) or _colour_of_grapes(certain_grapes)
-        column = _check_inferred(column, stated_colour, in_titles, everywhere, places | vague_places)
-    styles = _values(in_titles | tagged, WordKind.STYLE) | {column, *(place.style for place in places)}
-    styles -= {"", *COLOURS}
-    colour = column if column in COLOURS else _find_colour(meant, tagged)
-    if not (colour or styles):
-        colour = _colour_of_grapes(certain_grapes or _grapes(tagged))
-    grapes = certain_grapes or _check_grapes(_grapes(tagged), "" if styles else colour, places)
+    places = _find_places(texts, terms.meant, statements, mentioned=_places(terms.mentioned))
+    vague_places = _agreeing(_places(terms.stated) - places, places)
+
+    column = _check_column(texts.colour, terms, places | vague_places)
+    styles = _find_styles(column, terms, places)
+    colour = _find_colour(column, terms, styles)
+    grapes = _find_grapes(terms, colour, styles, places)
+
     return StatedTraits(
         statements=statements,
         places=frozenset(places),
@@ -114,10 +121,31 @@ def _weigh(titles: frozenset[_TitleTerms], texts: OriginTexts) -> StatedTraits:
         colour=colour,
         styles=frozenset(styles),
         grapes=frozenset(grape.value for grape in grapes),
-        tiers=frozenset(_values(in_titles, WordKind.TIER)),
-        has_other_grapes=any(all(phrase.term is None for phrase in each.phrases) for each in of_grapes),
+        tiers=frozenset(_values(terms.in_titles, WordKind.TIER)),
+        has_other_grapes=any(map(_names_other_grapes, statements)),
         has_other_country=not places and _names_other_country(texts, statements),
     )
+
+
+def _collect_terms(
+    titles: Iterable[_TitleTerms], tag_lists: Iterable[str], statements: Iterable[ShopStatement]
+) -> _WineTerms:
+    terms = _WineTerms(in_titles=set(), meant=set(), tagged=set(), mentioned=set(), certain_grapes=set())
+    for title in titles:
+        terms.in_titles |= title.usable
+        terms.meant |= title.meant
+        terms.mentioned |= title.mentioned
+        terms.certain_grapes |= _grapes(title.usable)
+
+    for tags in tag_lists:
+        terms.mentioned.update(list_terms(tags))
+
+    for statement in statements:
+        in_statement = {phrase.term for phrase in statement.phrases if phrase.term}
+        terms.tagged |= in_statement
+        if statement.topic is TagTopic.GRAPES:
+            terms.certain_grapes |= _grapes(in_statement)
+    return terms
 
 
 def _find_places(
@@ -128,11 +156,15 @@ def _find_places(
     plain = [each for each in statements if each.is_plain]
     tagged = {PLACES[name] for each in plain for name in each.values(WordKind.PLACE)}
     titled = _places(meant)
+    tagged_countries = {place for place in tagged if not place.within}
+    kinds_of_wine = {place for place in titled if _is_kind_of_wine(place, meant)}
+
     places: set[Place] = set()
     for column in (texts.country, texts.region):
-        places |= _agreeing((place for place in _places(list_terms(column)) if place.name not in explained), places)
-    places |= _undisputed({place for place in tagged if not place.within}, places)
-    places |= _undisputed({place for place in titled if _is_kind_of_wine(place, meant)}, places)
+        unexplained = (place for place in _places(list_terms(column)) if place.name not in explained)
+        places |= _agreeing(unexplained, places)
+    places |= _undisputed(tagged_countries, places)
+    places |= _undisputed(kinds_of_wine, places)
     places |= _undisputed(tagged & titled, places)
     places |= _undisputed(tagged, places)
     return places | _agreeing(titled, places)
@@ -141,6 +173,10 @@ def _find_places(
 def _is_kind_of_wine(place: Place, meant: set[Term]) -> bool:
     """Returns True for Barolo, but not for places that may be names: “Victoria”, “Port Phillip Pinot Noir”."""
     return bool(place.colour or place.style) and _values(meant, *GRAPES) <= set(place.grapes)
+
+
+def _names_other_grapes(statement: ShopStatement) -> bool:
+    return statement.topic is TagTopic.GRAPES and all(phrase.term is None for phrase in statement.phrases)
 
 
 def _names_other_country(texts: OriginTexts, statements: Iterable[ShopStatement]) -> bool:
@@ -157,16 +193,21 @@ def _undisputed(places: set[Place], known: Collection[Place]) -> set[Place]:
     return _agreeing(agreeing, agreeing)
 
 
-def _check_inferred(
-    column: str, stated_colour: str, in_titles: set[Term], everywhere: set[Term], places: set[Place]
-) -> str:
-    """Returns a colour or style that nothing states, or "" if it comes from noise or the wine is an exception."""
-    if column in {_colour_of_grapes(_grapes(in_titles)), *_usual_types(places)}:
+def _check_column(column: str, terms: _WineTerms, places: set[Place]) -> str:
+    """Returns the colour or style in the wine's column, or "" if it comes from noise or the wine is an exception."""
+    if terms.mentioned == terms.in_titles:  # there is no noise, and the tags add nothing
+        return column
+    if column in _values(terms.stated, WordKind.COLOUR, WordKind.STYLE):
+        return column
+
+    # No text states it, so it may have been inferred: from a grape or place, from “Brut”, or from noise.
+    if column == _colour_of_grapes(_grapes(terms.in_titles)) or column in _usual_types(places):
+        stated_colour = _only_colour(terms.tagged) or _colour_of_grapes(terms.certain_grapes)
         is_exception = column in COLOURS and stated_colour not in ("", column)  # a red Sancerre
         return "" if is_exception else column
-    if column == "sparkling" and _values(in_titles, WordKind.SWEETNESS):  # “Brut”
+    if column == "sparkling" and _values(terms.in_titles, WordKind.SWEETNESS):
         return column
-    from_noise = _values(everywhere, WordKind.COLOUR, WordKind.STYLE) | _usual_types(_places(everywhere))
+    from_noise = _values(terms.mentioned, WordKind.COLOUR, WordKind.STYLE) | _usual_types(_places(terms.mentioned))
     return "" if column in from_noise else column
 
 
@@ -174,14 +215,28 @@ def _usual_types(places: Iterable[Place]) -> set[str]:
     return {usual for place in places for usual in (place.colour, place.style)}
 
 
-def _find_colour(meant: set[Term], tagged: set[Term]) -> str:
-    """Returns the colour that the shop's tags state, or else the title.
+def _find_styles(column: str, terms: _WineTerms, places: set[Place]) -> set[str]:
+    styles = _values(terms.stated, WordKind.STYLE)
+    styles |= {place.style for place in places if place.style}
+    if column and column not in COLOURS:
+        styles.add(column)
+    return styles
 
-    Tags know better than a title such as “Cordon Rouge”. But rosé in a title wins, since shops file rosé Champagne with
-    the white.
+
+def _find_colour(column: str, terms: _WineTerms, styles: set[str]) -> str:
+    """Returns the colour of the column, or else of the tags, the titles or the grapes.
+
+    Tags know better than a title such as “Cordon Rouge”.
     """
-    titled = _values(meant, WordKind.COLOUR)
-    return "rose" if "rose" in titled else _only(_values(tagged, WordKind.COLOUR)) or _only(titled)
+    if column in COLOURS:
+        return column
+    if "rose" in _values(terms.meant, WordKind.COLOUR):  # shops file rosé Champagne with the white
+        return "rose"
+    if stated := _only_colour(terms.tagged) or _only_colour(terms.meant):
+        return stated
+    if styles:  # a Champagne of Pinot Noir is not red
+        return ""
+    return _colour_of_grapes(terms.certain_grapes or _grapes(terms.tagged))
 
 
 def _colour_of_grapes(grapes: set[Term]) -> str:
@@ -189,11 +244,17 @@ def _colour_of_grapes(grapes: set[Term]) -> str:
     return next((colour for colour, kind in GRAPE_KINDS.items() if kind in kinds), "")
 
 
-def _check_grapes(grapes: set[Term], colour: str, places: set[Place]) -> set[Term]:
-    """Returns the grapes of tags without a label, unless the wine can be made of none of them."""
-    fits_colour = colour not in GRAPE_KINDS or any(grape.kind is GRAPE_KINDS[colour] for grape in grapes)
+def _find_grapes(terms: _WineTerms, colour: str, styles: set[str], places: set[Place]) -> set[Term]:
+    """Returns the certain grapes, or else those of tags without a label if the wine can be made of any of them."""
+    if terms.certain_grapes:
+        return terms.certain_grapes
+
+    grapes = _grapes(terms.tagged)
+    needs_grape_of_its_colour = colour in GRAPE_KINDS and not styles
+    if needs_grape_of_its_colour and not _values(grapes, GRAPE_KINDS[colour]):  # a red wine with the tag “Chardonnay”
+        return set()
     fits_places = all(regions.grows_any(place, _values(grapes, *GRAPES)) for place in places)
-    return grapes if fits_colour and fits_places else set()
+    return grapes if fits_places else set()
 
 
 def _values(terms: Iterable[Term], *kinds: WordKind) -> set[str]:
@@ -204,9 +265,10 @@ def _places(terms: Iterable[Term]) -> set[Place]:
     return {PLACES[term.value] for term in terms if term.kind is WordKind.PLACE}
 
 
-def _grapes(terms: Iterable[Term | None]) -> set[Term]:
-    return {term for term in terms if term and term.kind in GRAPES}
+def _grapes(terms: Iterable[Term]) -> set[Term]:
+    return {term for term in terms if term.kind in GRAPES}
 
 
-def _only(values: set[str]) -> str:
-    return next(iter(values)) if len(values) == 1 else ""
+def _only_colour(terms: Iterable[Term]) -> str:
+    colours = _values(terms, WordKind.COLOUR)
+    return colours.pop() if len(colours) == 1 else ""
