@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from pricing.catalogues.readers.columns import PRICE_KINDS, STOCK_KINDS
@@ -24,39 +24,27 @@ def choose_prices(columns: Sequence[Column], sheet: Sheet, settings: FileSetting
     `per` is what the title says that prices are for.
     """
     columns = [_as_price(each) if _is_unnamed_price(each, sheet) else each for each in columns]
-    found = [each for each in columns if (each.kind in PRICE_KINDS and each.per != PER_LITRE) or _is_chosen_price(each)]
-    cases = [each for each in found if each.per == PER_CASE]
+    prices = [each for each in columns if _is_usable_price(each)]
+    cases = [each for each in prices if each.per == PER_CASE]
     sales = [each for each in columns if each.kind == ColumnKind.SALE_PRICE]
-    if chosen := [each for each in found if each.evidence is Evidence.CHOICE]:
-        found = chosen
-    prices = _narrow([each for each in found if each not in cases] or found or sales, settings)
+    likeliest = _narrow(_find_candidates(prices) or sales, settings)
+
     kinds: dict[int, str] = {}
-    if prices:
-        price = prices[0]
-        unit = price.per or (PER_BOTTLE if cases and price not in cases else per)
-        kinds[price.place] = KIND_OF_UNIT.get(unit, ColumnKind.PRICE)
-        same_cases = [each for each in cases if each != price and _have_same_terms(each, price)]
-        if len(same_cases) == 1:
-            kinds[same_cases[0].place] = ColumnKind.CASE_PRICE
-        same_sales = [each for each in sales if each != price and _is_sale_of(each, price)]
-        kinds |= {each.place: ColumnKind.SALE_PRICE for each in _narrow(same_sales, settings)[:1]}
-    return [
-        replace(each, kind=kinds[each.place])
-        if each.place in kinds
-        else replace(each, kind="", resembles=ColumnKind.PRICE, tied=each in prices)
-        if each.kind in (*PRICE_KINDS, ColumnKind.SALE_PRICE)
-        else each
-        for each in columns
-    ]
+    if likeliest:
+        price = likeliest[0]
+        kinds[price.place] = _choose_kind(price, per, has_case_price=bool(cases))
+        if case := _find_case_price(price, cases):
+            kinds[case.place] = ColumnKind.CASE_PRICE
+        if sale := _find_sale_price(price, sales, settings):
+            kinds[sale.place] = ColumnKind.SALE_PRICE
 
-
-def _is_chosen_price(column: Column) -> bool:
-    return column.kind in PRICE_KINDS and column.evidence is Evidence.CHOICE
+    return [_settle(each, kinds, likeliest) for each in columns]
 
 
 def _is_unnamed_price(column: Column, sheet: Sheet) -> bool:
     """Returns whether the name says only how a price is meant, such as “Per bottle”, “£ IB” or “Case”."""
-    name, cells = read_name(column.name), sheet.values(column.place)
+    name = read_name(column.name)
+    cells = sheet.values(column.place)
     if name.bare or column.evidence is Evidence.CHOICE or name.per == PER_LITRE or not most(cells, is_amount):
         return False
     if column.kind in (*PRICE_KINDS, *STOCK_KINDS, ColumnKind.PRICE_PER) and column.evidence is not Evidence.CELLS:
@@ -69,6 +57,19 @@ def _is_unnamed_price(column: Column, sheet: Sheet) -> bool:
 
 def _as_price(column: Column) -> Column:
     return replace(column, kind=ColumnKind.PRICE, resembles="", tied=False, evidence=Evidence.WORD)
+
+
+def _is_usable_price(column: Column) -> bool:
+    """Returns whether a column is a price. One per litre counts only if a person has chosen it."""
+    return column.kind in PRICE_KINDS and (column.per != PER_LITRE or column.evidence is Evidence.CHOICE)
+
+
+def _find_candidates(prices: list[Column]) -> list[Column]:
+    """Returns the prices that a person has chosen, or else all. Case prices count only if there are no others."""
+    chosen = [each for each in prices if each.evidence is Evidence.CHOICE]
+    candidates = chosen or prices
+    without_cases = [each for each in candidates if each.per != PER_CASE]
+    return without_cases or candidates
 
 
 def _narrow(prices: list[Column], settings: FileSettings) -> list[Column]:
@@ -86,14 +87,46 @@ def _narrow(prices: list[Column], settings: FileSettings) -> list[Column]:
     return prices
 
 
+def _choose_kind(price: Column, per_in_title: str, *, has_case_price: bool) -> ColumnKind:
+    """Decides whether the price is for a bottle or a case. Returns PRICE if nothing tells."""
+    if price.per:  # “Price per case”
+        return KIND_OF_UNIT.get(price.per, ColumnKind.PRICE)
+    if has_case_price:  # “Price” beside “Case price”
+        return ColumnKind.BOTTLE_PRICE
+    return KIND_OF_UNIT.get(per_in_title, ColumnKind.PRICE)
+
+
+def _find_case_price(price: Column, cases: list[Column]) -> Column | None:
+    """Returns the case price with the currency and terms of the price, if there is exactly one."""
+    fitting = [each for each in cases if each != price and _have_same_terms(each, price)]
+    return fitting[0] if len(fitting) == 1 else None
+
+
 def _have_same_terms(one: Column, other: Column) -> bool:
     return one.currency == other.currency and read_name(one.name).terms == read_name(other.name).terms
+
+
+def _find_sale_price(price: Column, sales: list[Column], settings: FileSettings) -> Column | None:
+    fitting = [each for each in sales if each != price and _is_sale_of(each, price)]
+    return _narrow(fitting, settings)[0] if fitting else None
 
 
 def _is_sale_of(sale: Column, price: Column) -> bool:
     """Returns whether nothing in its name sets the sale price apart from the price."""
     if sale.evidence is Evidence.CHOICE:
         return True
-    same_currency = not (sale.currency and price.currency) or sale.currency == price.currency
-    same_unit = (sale.per == PER_CASE) == (price.per == PER_CASE) or not sale.per
-    return same_currency and same_unit and read_name(sale.name).terms in (NO_TERMS, read_name(price.name).terms)
+    if sale.currency and price.currency and sale.currency != price.currency:
+        return False
+    is_either_per_case = PER_CASE in (sale.per, price.per)
+    if sale.per and sale.per != price.per and is_either_per_case:  # “Sale price per case” beside “Price”
+        return False
+    return read_name(sale.name).terms in (NO_TERMS, read_name(price.name).terms)
+
+
+def _settle(column: Column, kinds: Mapping[int, str], likeliest: list[Column]) -> Column:
+    """Gives a column the kind that was chosen for its place. Any other price becomes unused."""
+    if column.place in kinds:
+        return replace(column, kind=kinds[column.place])
+    if column.kind in (*PRICE_KINDS, ColumnKind.SALE_PRICE):
+        return replace(column, kind="", resembles=ColumnKind.PRICE, tied=column in likeliest)
+    return column
