@@ -10,7 +10,8 @@ from typing import NamedTuple
 from pricing.names.details import OLDEST_USUAL_VINTAGE
 
 # A number in a title that is further from the field's year is part of the name: “Cuvée 1976”, “Project 2050”.
-MAX_YEARS_BEFORE_FIELD, MAX_YEARS_AFTER_FIELD = 10, 20
+MAX_YEARS_BEFORE_FIELD = 10
+MAX_YEARS_AFTER_FIELD = 20
 
 
 class StatedYears(NamedTuple):
@@ -42,19 +43,34 @@ def choose_year(new: StatedYears, old: SettledYears | None = None, *, has_siblin
 
     `has_siblings`: the shop sells other years under the same title, so that only the field tells them apart.
     """
-    if not (new.title and new.field):
-        return old.taken if old and new.field and new.field == old.field else new.field or new.title
-    if has_siblings and (new.is_selected or not (old and old.has_stale_field)):
-        return new.field
+    if not new.field:
+        return new.title
+    if not new.title:
+        return _follow_field(old, new.field)
+
+    if has_siblings:
+        is_field_stale = old is not None and old.has_stale_field and not new.is_selected
+        if not is_field_stale:
+            return new.field
+
+    # What the listing stated the last time may show which of the two the shop updates.
     if old and new.title == old.title and old.field:
-        return old.taken if new.field == old.field else new.field
+        return _follow_field(old, new.field)
     if old and new.title != old.title and _has_followed_title(old, new.field):
         return new.title
+
     if new.is_selected or _is_part_of_name(new.title, new.field):
         return new.field
     if old and new.title == old.title:
         return max(new.title, new.field)  # we have not seen which one changed, but shops move on to later years
     return new.title
+
+
+def _follow_field(old: SettledYears | None, field: int) -> int | None:
+    """Returns the field's year if it is new, and otherwise the year that we took the last time."""
+    if old and field == old.field:
+        return old.taken
+    return field
 
 
 def _has_followed_title(old: SettledYears, field: int) -> bool:
