@@ -284,28 +284,37 @@ class _Rating(NamedTuple):
 
 
 def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
+    """Rates a wine by its names. A shared code, the prices and the shop's other listings then adjust that in turn."""
     described = product.description
     own, *aliases = wine.descriptions
-    found = [compare(described.name, each.name) for each in aliases]
-    if found and max(found) is Likeness.CONTRADICTORY:  # most candidates, whose own name then need not be read
+    to_aliases = [compare(described.name, each.name) for each in aliases]
+    if aliases and max(to_aliases) is Likeness.CONTRADICTORY:  # most candidates, whose own name then need not be read
         return _Rating(Likeness.DIFFERENT)
-    found.insert(0, compare(described.name, own.name))
-    likeness, code = max(found), _shared_code(described, wine)
-    if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
+
+    to_all = [compare(described.name, own.name), *to_aliases]
+    by_name = max(to_all)
+    code = _shared_code(described, wine)
+    if by_name < Likeness.RELATED and not code:
         return _Rating(Likeness.DIFFERENT)
-    if any(have_other_lwins(described, each) for each in wine.descriptions):
+    if _is_contradicted(wine, to_all) or any(have_other_lwins(described, each) for each in wine.descriptions):
         return _Rating(Likeness.DIFFERENT)
+
+    likeness = by_name
     if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
         likeness = max(likeness, Likeness.LIKELY)
-    factor = price_factor(product, wine.prices)
-    if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
-        likeness = Likeness.DOUBTFUL
-    elif factor and factor > product.price_leeway * _max_price_factor(product, likeness, has_code=bool(code)):
-        likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
+    if factor := price_factor(product, wine.prices):
+        likeness = _adjust_for_price(product, likeness, factor, has_code=bool(code))
     if has_other_name_in_shop(product, wine):
-        likeness = Likeness.DOUBTFUL if max(found) is Likeness.SAME else Likeness.DIFFERENT
-    is_plain = split_title(own.title)[0] == NO_TERMS
-    return _Rating(likeness, not wine.is_retired, code, is_plain, factor is not None and factor <= MAX_PRICE_FACTOR)
+        likeness = Likeness.DOUBTFUL if by_name is Likeness.SAME else Likeness.DIFFERENT
+
+    terms_in_name, _ = split_title(own.title)
+    return _Rating(
+        likeness,
+        is_listed=not wine.is_retired,
+        code=code,
+        is_plain=terms_in_name == NO_TERMS,
+        has_near_price=factor is not None and factor <= MAX_PRICE_FACTOR,
+    )
 
 
 def _is_contradicted(wine: KnownWine, found: list[Likeness]) -> bool:
@@ -322,6 +331,16 @@ def _is_contradicted(wine: KnownWine, found: list[Likeness]) -> bool:
         likeness is Likeness.CONTRADICTORY and not any(contradict(each.name, name) for name in same)
         for each, likeness in pairs
     )
+
+
+def _adjust_for_price(product: SoughtWine, likeness: Likeness, factor: float, *, has_code: bool) -> Likeness:
+    """Makes a related wine doubtful if its price is near, and a match doubtful if its price is far off."""
+    if likeness is Likeness.RELATED and factor <= MAX_PRICE_FACTOR_OF_RELATED:
+        return Likeness.DOUBTFUL
+    is_far_off = factor > product.price_leeway * _max_price_factor(product, likeness, has_code=has_code)
+    if is_far_off:
+        return Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
+    return likeness
 
 
 def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool) -> float:
