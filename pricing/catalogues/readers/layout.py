@@ -46,31 +46,20 @@ def read_layout(
 
     `guesses` are the columns as they were recognized. `kept` has the kinds that some have from earlier files.
     """
-    stated = sections.combine(map(sections.read_title, [*sheet.titles, *_footers(sheet)]))
-    if sheet.name:
-        stated = sections.combine((sections.read_heading(sheet.name)._replace(vintage="", producer=""), stated))
+    stated = _read_sheet_context(sheet)
     named, problem = _find_named(sheet.header, settings.columns)
     chosen = _find_chosen(sheet, settings)
+
     columns = _override(guesses, {place: kind for kind, place in named.items()})
-    columns = [replace(each, kind="") if chosen.get(each.place) == "" else each for each in columns]
+    columns = _clear_ignored(columns, chosen)
     columns = choose_prices(columns, sheet, settings, stated.per)
-    if ColumnKind.PRICE in named:
-        chosen = {place: kind for place, kind in chosen.items() if kind not in PRICE_KINDS}
-    columns = _override(
-        columns, {p: kind for p, kind in chosen.items() if p not in named.values() and kind not in named}
-    )
+    columns = _override(columns, _drop_overruled(chosen, named))
     if kept:
         columns = _keep(columns, kept)
-    places = {each.kind: each.place for each in reversed(columns) if each.kind}
-    places |= {kind: place for kind, place in named.items() if kind not in PRICE_KINDS}
-    if ColumnKind.SOURCE_ID in named and (also := guesses[named[ColumnKind.SOURCE_ID]].kind) in IDENTIFYING:
-        places.setdefault(also, named[ColumnKind.SOURCE_ID])
-    layout = Layout(columns, places, stated)
+
+    layout = Layout(columns, _find_places(columns, named, guesses), stated)
     if price := layout.price:
-        name = read_name(price.name)
-        size = "" if name.per else sections.read_size(price.name)  # “Magnum price”
-        of_price = Context(name.currency, pack=find_pack(name.whole), size=size, terms=name.terms)
-        layout = replace(layout, context=sections.combine((stated, of_price)))
+        layout = replace(layout, context=sections.combine((stated, _read_price_context(price))))
     return replace(layout, problem=problem or _find_problem(layout))
 
 
@@ -84,6 +73,22 @@ def column_keys(names: Sequence[str]) -> list[str]:
     return keys
 
 
+def _read_sheet_context(sheet: Sheet) -> Context:
+    """Returns what the lines above and below the table state, or else the sheet's name."""
+    in_lines = sections.combine(map(sections.read_title, [*sheet.titles, *_footers(sheet)]))
+    if not sheet.name:
+        return in_lines
+    in_name = sections.read_heading(sheet.name)._replace(vintage="", producer="")
+    return sections.combine((in_name, in_lines))
+
+
+def _read_price_context(price: Column) -> Context:
+    """Returns what the name of the price column states: “£ in bond”, “Magnum price”."""
+    name = read_name(price.name)
+    size = "" if name.per else sections.read_size(price.name)
+    return Context(name.currency, pack=find_pack(name.whole), size=size, terms=name.terms)
+
+
 def _footers(sheet: Sheet) -> Iterator[str]:
     """Yields the lines below a short table."""
     for row in reversed(sheet.sample if len(sheet.sample) < SAMPLE_ROWS else ()):
@@ -95,7 +100,8 @@ def _footers(sheet: Sheet) -> Iterator[str]:
 
 def _find_named(header: Sequence[str], names: Mapping[str, str]) -> tuple[dict[str, int], str]:
     """Returns the places of the columns in the setting `columns`, and the problem with them."""
-    found, problem = {}, ""
+    found = {}
+    problem = ""
     for kind, name in names.items():
         places = [place for place, each in enumerate(header) if each == name]
         places = places or [place for place, each in enumerate(header) if normalize_name(each) == normalize_name(name)]
@@ -113,6 +119,19 @@ def _find_chosen(sheet: Sheet, settings: FileSettings) -> dict[int, str]:
         key: kind for each in settings.chosen_columns.values() for key, kind in (each or {}).items()
     }
     return {place: choices[key] for place, key in enumerate(column_keys(sheet.header)) if key in choices}
+
+
+def _clear_ignored(columns: Sequence[Column], chosen: Mapping[int, str]) -> list[Column]:
+    """Takes their kinds from the columns that a person has chosen to ignore."""
+    return [replace(each, kind="") if chosen.get(each.place) == "" else each for each in columns]
+
+
+def _drop_overruled(chosen: Mapping[int, str], named: Mapping[str, int]) -> dict[int, str]:
+    """Returns the choices without those whose column or kind is in the setting `columns`."""
+    named_kinds = set(named)
+    if ColumnKind.PRICE in named:
+        named_kinds.update(PRICE_KINDS)
+    return {place: kind for place, kind in chosen.items() if place not in named.values() and kind not in named_kinds}
 
 
 def _override(columns: Sequence[Column], kinds: Mapping[int, str]) -> list[Column]:
@@ -150,6 +169,18 @@ def _is_beside(column: Column, taken: set[str]) -> bool:
     return column.per == PER_CASE and ColumnKind.CASE_PRICE not in taken
 
 
+def _find_places(columns: Sequence[Column], named: Mapping[str, int], guesses: Sequence[Column]) -> dict[str, int]:
+    """Returns the place of each kind: that of the column in the setting `columns`, or else of its first column."""
+    places = {each.kind: each.place for each in reversed(columns) if each.kind}
+    places |= {kind: place for kind, place in named.items() if kind not in PRICE_KINDS}
+
+    if ColumnKind.SOURCE_ID in named:
+        id_column = guesses[named[ColumnKind.SOURCE_ID]]
+        if id_column.kind in IDENTIFYING:  # a barcode that serves as the ID is still the barcode
+            places.setdefault(id_column.kind, id_column.place)
+    return places
+
+
 def _find_problem(layout: Layout) -> str:
     prices = [column for column in layout.columns if column.tied and column.resembles == ColumnKind.PRICE]
     if layout.price:
@@ -161,7 +192,8 @@ def _find_problem(layout: Layout) -> str:
         return f"Missing columns: {', '.join(missing)}. Add them to the first line, or specify their names."
     if prices == [layout.price]:
         return ""
-    if len({column.title.lower() for column in prices}) == 1 < len(prices):
+    titles = {column.title.lower() for column in prices}
+    if len(prices) > 1 and len(titles) == 1:
         return _two_columns(prices[0].title.lower())
     listed = ", ".join(f"“{column.title}”" for column in prices[:MAX_LISTED])
     return f"Several columns could be the price: {listed}. Rename the others, or specify which one to use."
