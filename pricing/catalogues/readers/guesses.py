@@ -66,13 +66,13 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
     titles = sheet.values(places[ColumnKind.TITLE]) if ColumnKind.TITLE in places else []
     match column.kind:
         case ColumnKind.SOURCE_ID if column.evidence is Evidence.WORD and len(set(cells)) < len(set(titles)):
-            return ""
+            return ""  # a code that several wines share
         case ColumnKind.QUANTITY if column.currency or column.unit:  # “Stock (€)”
             return ""
         case ColumnKind.QUANTITY | ColumnKind.AVAILABILITY if column.per == PER_CASE and most(cells, is_count):
             return ColumnKind.CASES
-        case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS:
-            return "" if sum(bool(find_years(fold(title))) for title in titles) * 2 > len(titles) else column.kind
+        case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS and _mostly_have_years(titles):
+            return ""  # the titles have the vintage, so these may be other years
         case ColumnKind.WINE_ID if cells and not any(cell.startswith("wn_") for cell in cells):
             return "" if ColumnKind.SOURCE_ID in places else ColumnKind.SOURCE_ID  # the merchant's own
         case ColumnKind.TAX if cells and not _has_terms(column, cells):
@@ -82,6 +82,11 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
         case ColumnKind.AVAILABILITY if ColumnKind.QUANTITY in places and cells and not most(cells, is_stock):
             return ColumnKind.PUBLISHED  # such as delivery times, of which only “sold out” counts
     return column.kind or _adopt(column, cells, places)
+
+
+def _mostly_have_years(titles: list[str]) -> bool:
+    with_year = [title for title in titles if find_years(fold(title))]
+    return len(with_year) > len(titles) / 2
 
 
 def _adopt(column: Column, cells: list[str], places: Mapping[str, int]) -> str:
