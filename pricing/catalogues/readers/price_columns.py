@@ -99,7 +99,11 @@ def _choose_kind(price: Column, per_in_title: str, *, has_case_price: bool) -> C
 def _find_case_price(price: Column, cases: list[Column]) -> Column | None:
     """Returns the case price with the currency and terms of the price, if there is exactly one."""
     fitting = [each for each in cases if each != price and _have_same_terms(each, price)]
-    return fitting[0] if len(fitting) == 1 else None
+    if len(fitting) != 1:
+        return None
+    case = fitting[0]
+    would_replace_price = price.per == PER_CASE and case.place < price.place  # the first column of a kind is read
+    return None if would_replace_price else case
 
 
 def _have_same_terms(one: Column, other: Column) -> bool:

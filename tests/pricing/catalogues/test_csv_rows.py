@@ -143,6 +143,19 @@ def test_two_possible_price_columns_are_refused():
     assert row.price == "10"
 
 
+@pytest.mark.parametrize(
+    ("header", "price"),
+    [
+        ("Member case price,Case price", "900"),
+        ("Case price,Member case price", "600"),
+        ("Case of 6,Case of 12", "600"),
+    ],
+)
+def test_the_likelier_of_two_case_prices_is_read_or_else_the_first(header, price):
+    [row] = whole(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600,900\n")
+    assert row.price == price
+
+
 def test_a_duplicate_column_is_refused():
     assert "Two columns are called “price”" in take("id,name,Price,price\n1,a,120,10\n").fault.reason
 
