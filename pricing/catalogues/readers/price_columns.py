@@ -89,6 +89,8 @@ def _narrow(prices: list[Column], settings: FileSettings) -> list[Column]:
 
 def _choose_kind(price: Column, per_in_title: str, *, has_case_price: bool) -> ColumnKind:
     """Decides whether the price is for a bottle or a case. Returns PRICE if nothing tells."""
+    if price.evidence is Evidence.CHOICE and price.kind in KIND_OF_UNIT.values():
+        return ColumnKind(price.kind)
     if price.per:  # “Price per case”
         return KIND_OF_UNIT.get(price.per, ColumnKind.PRICE)
     if has_case_price:  # “Price” beside “Case price”

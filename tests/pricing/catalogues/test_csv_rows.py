@@ -156,6 +156,14 @@ def test_the_likelier_of_two_case_prices_is_read_or_else_the_first(header, price
     assert row.price == price
 
 
+@pytest.mark.parametrize(("kind", "size"), [("bottle_price", "6x75cl"), ("case_price", "75cl")])
+def test_a_price_that_the_settings_name_keeps_its_unit(kind, size):
+    text = f"Wine,Size,Ours\nMontrose 2016,{size},150.00\n"
+    named = take(text, columns={kind: "Ours"})
+    assert named.rows == take(text, chosen_columns={"": {"ours": kind}}).rows
+    assert named.rows != take(text, columns={"price": "Ours"}).rows
+
+
 def test_a_duplicate_column_is_refused():
     assert "Two columns are called “price”" in take("id,name,Price,price\n1,a,120,10\n").fault.reason
 
