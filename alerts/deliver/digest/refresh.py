@@ -60,6 +60,15 @@ class FiredAlerts:
         )
 
 
+@dataclass(frozen=True, slots=True)
+class _Today:
+    """The alerts that some weeks name, by id, and the current offers of these alerts and of the weeks' news."""
+
+    alerts: Mapping[int, Alert]
+    offers: AlertOffers
+    news: CurrentNews
+
+
 def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -> dict[int, FiredAlerts]:
     """Returns the alerts of these notifications that are still met, by user, with current prices."""
     # A collected notification with an open attempt may have been sent in another summary.
@@ -109,53 +118,68 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     that of its last night.
     """
     weeks = {digest.pk: content.from_json(digest.facts) for digest in digests}
-    ids = [pk for week in weeks.values() for pk in week.notifications or ()]
-    fired = load_fired_alerts(Notification.objects.filter(pk__in=ids), now=now)
-    owners = Alert.live.filter(user__in={digest.user_id for digest in digests}).select_related("wine").order_by("pk")
-    alert_ids = {line.alert_id for week in weeks.values() for lines in (week.close, week.drops) for line in lines}
-    wine_ids = {drop.wine_id for week in weeks.values() for drop in week.drops if drop.alert_id is None}
-    alerts = owners.filter(Q(pk__in=alert_ids) | Q(wine__in=wine_ids)).in_bulk() if alert_ids else {}
-    offers = AlertOffers(alerts.values())
-    news = CurrentNews(weeks.values(), {digest.user_id for digest in digests})
-    current = []
+    user_ids = {digest.user_id for digest in digests}
+    fired = load_fired_alerts(_select_notifications(weeks.values()), now=now)
+    today = _load_today(weeks.values(), user_ids)
+
+    with_news = []
     for digest in sorted(digests, key=lambda each: (each.days, each.monday), reverse=True):
-        week = weeks[digest.pk]
-        if week.by_usual_prices:
-            drops = [drop for old in week.drops if (drop := _refresh_drop(old, alerts, offers))]
-        else:
-            own = [alert for old in week.drops if (alert := _find_alert(old, digest.user_id, alerts))]
-            drops = list(find_alerts_drops(own, offers, since=ALWAYS, now=now).values())
-            reduced = news.find_usual_prices(week.reduced, digest.user_id, now=now)
-            week = replace(week, reduced=reduced, drop_count=len(week.drops), by_usual_prices=True)
-        week = news.refresh(week, digest.user_id)
-        nearest = [find_close(alerts[line.alert_id], offers) for line in week.close if line.alert_id in alerts]
-        week = replace(
-            week,
-            drops=sorted(drops, key=lambda drop: -drop.percent),
-            drop_count=week.drop_count - len(week.drops) + len(drops),
-            close=sorted((line for line in nearest if line and line.now > line.target), key=lambda line: line.percent),
-        )
+        week = _refresh_prices(weeks[digest.pk], digest.user_id, today, now=now)
         if week.notifications is not None:
             # After a downtime, several summaries of a person may wait. Only the first lists their alerts.
             of_person = fired.pop(digest.user_id, FiredAlerts())
-            if digest.days == 1 and not of_person.is_only_email:
-                of_person = FiredAlerts()
-            if week.surplus_count and not of_person.alerts:
-                surplus.collect_again(digest)
-            week = of_person.add_to(week)
+            week = _refresh_fired(week, digest, of_person)
         if week.is_news:
             digest.facts = content.to_json(week)
-            current.append(digest)
-    Digest.objects.bulk_update(current, ["facts"])
-    Digest.objects.filter(pk__in=weeks.keys() - {digest.pk for digest in current}).delete()
-    return current
+            with_news.append(digest)
+
+    Digest.objects.bulk_update(with_news, ["facts"])
+    ids_without_news = weeks.keys() - {digest.pk for digest in with_news}
+    Digest.objects.filter(pk__in=ids_without_news).delete()
+    return with_news
 
 
-def _find_alert(drop: content.DigestDrop, user_id: int, alerts: Mapping[int, Alert]) -> Alert | None:
-    if drop.alert_id is not None:
-        return alerts.get(drop.alert_id)
-    # The stored drop names only its wine.
-    return next((each for each in alerts.values() if (each.user_id, each.wine_id) == (user_id, drop.wine_id)), None)
+def _select_notifications(weeks: Collection[content.Week]) -> QuerySet[Notification]:
+    ids: list[int] = []
+    for week in weeks:
+        ids += week.notifications or ()
+    return Notification.objects.filter(pk__in=ids)
+
+
+def _load_today(weeks: Collection[content.Week], user_ids: Collection[int]) -> _Today:
+    alerts = _load_named_alerts(weeks, user_ids)
+    return _Today(alerts, AlertOffers(alerts.values()), CurrentNews(weeks, user_ids))
+
+
+def _load_named_alerts(weeks: Collection[content.Week], user_ids: Collection[int]) -> dict[int, Alert]:
+    """Returns the alerts of the weeks' near targets and drops, by id. Leaves out deleted ones."""
+    alert_ids: set[int | None] = set()
+    for week in weeks:
+        alert_ids.update(line.alert_id for line in week.close)
+        alert_ids.update(drop.alert_id for drop in week.drops)
+    if not alert_ids:
+        return {}
+
+    is_named = Q(pk__in=alert_ids) | Q(wine__in=_find_wines_of_older_drops(weeks))
+    return Alert.live.filter(user__in=user_ids).filter(is_named).select_related("wine").order_by("pk").in_bulk()
+
+
+def _refresh_prices(week: content.Week, user_id: int, today: _Today, *, now: datetime) -> content.Week:
+    """Updates a week's drops, its new and reduced wines, and its near targets."""
+    week = _refresh_drops(week, today) if week.by_usual_prices else _convert_older_week(week, user_id, today, now=now)
+    week = today.news.refresh(week, user_id)
+    return _refresh_close(week, today)
+
+
+def _refresh_drops(week: content.Week, today: _Today) -> content.Week:
+    """Keeps the drops whose wines are still reduced."""
+    drops = []
+    for stored in week.drops:
+        if drop := _refresh_drop(stored, today.alerts, today.offers):
+            drops.append(drop)
+
+    ended_count = len(week.drops) - len(drops)
+    return replace(week, drops=_largest_first(drops), drop_count=week.drop_count - ended_count)
 
 
 def _refresh_drop(
@@ -163,10 +187,41 @@ def _refresh_drop(
 ) -> content.DigestDrop | None:
     """Updates a drop with the current best price. Returns None if the wine is no longer reduced."""
     alert = alerts.get(drop.alert_id) if drop.alert_id else None
-    if alert is None or (best := offers.offers.best(offers.shopper(alert), drop.wine_id)) is None:
+    if alert is None:
         return None
+
+    best = offers.offers.best(offers.shopper(alert), drop.wine_id)
+    if best is None:
+        return None
+
     usual = offers.offers.converter.convert(original_of(drop.before, drop.currency), alert.currency)
     return _make_drop(alert, offers, best, usual) if is_reduced(best.price, usual=usual) else None
+
+
+def _largest_first(drops: Collection[content.DigestDrop]) -> list[content.DigestDrop]:
+    return sorted(drops, key=lambda drop: -drop.percent)
+
+
+def _refresh_close(week: content.Week, today: _Today) -> content.Week:
+    """Keeps the alerts whose wines are still above their targets, the nearest first."""
+    close = []
+    for stored in week.close:
+        alert = today.alerts.get(stored.alert_id)
+        line = find_close(alert, today.offers) if alert else None
+        if line and line.now > line.target:
+            close.append(line)
+    return replace(week, close=sorted(close, key=lambda line: line.percent))
+
+
+def _refresh_fired(week: content.Week, digest: Digest, fired: FiredAlerts) -> content.Week:
+    """Lists the alerts that are still met. If it lists none, it leaves the week's surplus to the next summary."""
+    is_daily = digest.days == 1
+    if is_daily and not fired.is_only_email:  # it would only repeat other emails
+        fired = FiredAlerts()
+
+    if week.surplus_count and not fired.alerts:
+        surplus.collect_again(digest)
+    return fired.add_to(week)
 
 
 def find_alerts_drops(
@@ -206,3 +261,34 @@ def find_close(alert: Alert, offers: AlertOffers) -> content.NearTarget | None:
     name = name_with_size(offers.wine_of(alert, best))
     conditions = ", ".join(filter(None, (best.terms_label, best.last_seen_label)))
     return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, conditions)
+
+
+def _convert_older_week(week: content.Week, user_id: int, today: _Today, *, now: datetime) -> content.Week:
+    """Finds the drops and reduced wines again for a week that has the prices of a week before, not the usual ones."""
+    alerts = []
+    for stored in week.drops:
+        if alert := _find_alert_of_older_drop(stored, user_id, today.alerts):
+            alerts.append(alert)
+
+    drops = find_alerts_drops(alerts, today.offers, since=ALWAYS, now=now).values()
+    reduced = today.news.find_usual_prices(week.reduced, user_id, now=now)
+    return replace(week, drops=_largest_first(drops), drop_count=len(drops), reduced=reduced, by_usual_prices=True)
+
+
+def _find_wines_of_older_drops(weeks: Collection[content.Week]) -> set[str]:
+    """Returns the ids of the wines whose drops were stored without an alert."""
+    wine_ids: set[str] = set()
+    for week in weeks:
+        wine_ids.update(drop.wine_id for drop in week.drops if drop.alert_id is None)
+    return wine_ids
+
+
+def _find_alert_of_older_drop(drop: content.DigestDrop, user_id: int, alerts: Mapping[int, Alert]) -> Alert | None:
+    if drop.alert_id is not None:
+        return alerts.get(drop.alert_id)
+
+    # The stored drop names only its wine.
+    for alert in alerts.values():
+        if alert.user_id == user_id and alert.wine_id == drop.wine_id:
+            return alert
+    return None
