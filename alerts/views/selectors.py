@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
+from typing import NamedTuple
 
 from django.db.models import F, Func, Q, QuerySet, TextField, Value
 from django.db.models.expressions import OrderBy
@@ -206,6 +207,13 @@ class LogEntry:
         return labels.email_status(self.notification, decided_price=self.price) if self.notification else ""
 
 
+class _ShownOffer(NamedTuple):
+    """The wine and the offer on an alert's card."""
+
+    wine: Wine | None
+    offer: CurrentOffer | None
+
+
 def list_alerts(
     *, user_id: int, confirmed: bool, filter_name: str, sort: str, after: int | None, now: datetime
 ) -> AlertPage:
@@ -312,44 +320,79 @@ def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
 def _make_cards(
     alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
 ) -> list[AlertCard]:
+    """Returns a card for each alert. With `spark`, the cards have a chart of their wine's best price."""
     since = now - CHART_PERIOD
-    twins = [pair for pair in twins if pair.for_all_shops in alerts]
-    found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
-    best = {alert.pk: found.best(alert) for alert in alerts}
-    wines = {alert.pk: found.wine_of(alert, offer) if (offer := best[alert.pk]) else alert.wine for alert in alerts}
-    for for_page, for_all_shops in twins:
-        pasted, other = found.best(for_page), best[for_all_shops.pk]
-        if pasted and (other is None or pasted.price < other.price):
-            best[for_all_shops.pk], wines[for_all_shops.pk] = pasted, for_all_shops.wine
-    drawn = sorted({wine.pk for wine in wines.values() if wine}) if spark else []
-    observations = load_observations(drawn, found.offers, since=since, until=now)
-    cards = []
-    for alert in alerts:
-        wine = wines[alert.pk]
-        wine_id = wine.pk if wine and not alert.is_search else ""
-        price_of = found.offers.price_for(found.shopper(alert), wine_id)
-        steps = best_price_steps(observations.get(wine_id, ()), since=since, until=now, price_of=price_of)
-        status, offer = labels.status(alert, confirmed=confirmed, now=now), best[alert.pk]
-        if status == labels.AT_YOUR_PRICE and alert.target and (offer is None or offer.price > alert.target):
-            status = labels.ACTIVE  # matching is behind, or an exchange rate has moved
-        cards.append(
-            AlertCard(
-                alert=alert,
-                wine=wine,
-                status=status,
-                offer=offer,
-                has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
-                has_other_offers=any(
-                    not each.withdrawn_at and alert.merchant_id in (None, each.merchant_id)
-                    for each in found.offers.of(*found.wine_ids(alert))
-                ),
-                spark=sparklines.draw(steps, until=now),
-                other_vintages=found.other_vintages(alert),
-                similar_wines=found.similar_wines(alert),
-                found_count=found.count_found(alert),
-            )
+    shown_twins = [pair for pair in twins if pair.for_all_shops in alerts]
+    for_pages = [pair.for_page for pair in shown_twins]
+    found = AlertOffers([*alerts, *for_pages], earlier=since if spark else None)
+
+    shown = _choose_offers(alerts, shown_twins, found)
+    sparks = _draw_sparklines(shown, found, since=since, until=now) if spark else {}
+
+    return [
+        AlertCard(
+            alert=alert,
+            wine=wine,
+            status=_find_status(alert, offer, confirmed=confirmed, now=now),
+            offer=offer,
+            has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
+            has_other_offers=_is_in_stock(alert, found),
+            spark=sparks.get(alert),
+            other_vintages=found.other_vintages(alert),
+            similar_wines=found.similar_wines(alert),
+            found_count=found.count_found(alert),
         )
-    return cards
+        for alert, (wine, offer) in shown.items()
+    ]
+
+
+def _choose_offers(alerts: Sequence[Alert], twins: Sequence[Twins], found: AlertOffers) -> dict[Alert, _ShownOffer]:
+    """Returns each alert's best offer, or that of its twin's pasted page if that is cheaper."""
+    shown = {}
+    for alert in alerts:
+        best = found.best(alert)
+        wine = found.wine_of(alert, best) if best else alert.wine
+        shown[alert] = _ShownOffer(wine, best)
+
+    for for_page, for_all_shops in twins:
+        pasted = found.best(for_page)
+        best = shown[for_all_shops].offer
+        if pasted and (best is None or pasted.price < best.price):
+            shown[for_all_shops] = _ShownOffer(for_all_shops.wine, pasted)
+    return shown
+
+
+def _draw_sparklines(
+    shown: Mapping[Alert, _ShownOffer], found: AlertOffers, *, since: datetime, until: datetime
+) -> dict[Alert, Sparkline | None]:
+    """Draws the best price of each alert's shown wine: 1 query. An alert for a search has no chart."""
+    wine_ids = sorted({each.wine.pk for each in shown.values() if each.wine})
+    observations = load_observations(wine_ids, found.offers, since=since, until=until)
+
+    sparks = {}
+    for alert, (wine, _) in shown.items():
+        if wine and not alert.is_search:
+            price_of = found.offers.price_for(found.shopper(alert), wine.pk)
+            steps = best_price_steps(observations.get(wine.pk, ()), since=since, until=until, price_of=price_of)
+            sparks[alert] = sparklines.draw(steps, until=until)
+    return sparks
+
+
+def _find_status(alert: Alert, offer: CurrentOffer | None, *, confirmed: bool, now: datetime) -> str:
+    """Returns the alert's status, but not “At your price” beside an offer that misses the target."""
+    status = labels.status(alert, confirmed=confirmed, now=now)
+    misses_target = alert.target and (offer is None or offer.price > alert.target)
+    if status == labels.AT_YOUR_PRICE and misses_target:
+        return labels.ACTIVE  # matching is behind, or an exchange rate has moved
+    return status
+
+
+def _is_in_stock(alert: Alert, found: AlertOffers) -> bool:
+    """Returns whether a shop that the alert watches has one of its wines, even if that offer does not count."""
+    offers = found.offers.of(*found.wine_ids(alert))
+    if alert.merchant_id is not None:
+        offers = [offer for offer in offers if offer.merchant_id == alert.merchant_id]
+    return any(not offer.withdrawn_at for offer in offers)
 
 
 def _filter(name: str, now: datetime) -> Q:
