@@ -23,8 +23,9 @@ from winecellar.cellars.importing.parsed_rows import Lot, ParsedFile
 
 # What two bottles of one wine have in common, from the strongest evidence to none.
 PURCHASE = ("paid", "purchased_on")
+ALL_DETAILS = (*PURCHASE, "colour", "store", "location", "bin", "note")
 LIKENESSES = (
-    (*PURCHASE, "colour", "store", "location", "bin", "note"),
+    ALL_DETAILS,
     (*PURCHASE, "location"),
     PURCHASE,
     ("purchased_on",),
@@ -38,6 +39,21 @@ class Whereabouts(Enum):
     CELLAR = "cellar"
     ORDERED = "ordered"
     GONE = "gone"
+
+
+# Where the file has a bottle and where we have it, in the order in which we pair them.
+PLACES = (
+    (Whereabouts.CELLAR, Whereabouts.CELLAR),
+    (Whereabouts.ORDERED, Whereabouts.ORDERED),
+    (Whereabouts.CELLAR, Whereabouts.ORDERED),
+    (Whereabouts.CELLAR, Whereabouts.GONE),
+)
+# An order that has arrived here must be the same purchase.
+PLACES_OF_SAME_PURCHASE = (
+    *PLACES,
+    (Whereabouts.ORDERED, Whereabouts.CELLAR),
+    (Whereabouts.ORDERED, Whereabouts.GONE),
+)
 
 
 @dataclass(slots=True, eq=False)
@@ -108,6 +124,10 @@ class _Sought:
     count: int
     keys: list[str]
     row: HeldRow | None = None
+    place_in_file: Whereabouts = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.place_in_file = Whereabouts.ORDERED if self.lot.on_order else Whereabouts.CELLAR
 
 
 Identify = Callable[[BottleDetails], Hashable]
@@ -124,30 +144,25 @@ def pair_bottles(
     """
     if not held:
         return parsed.lots
+
     _share_keys(held)
     for row in held:
-        gone = max(len(row.file_keys) - row.bottles, 0)
-        row.unpaired = {Whereabouts.CELLAR: row.quantity, Whereabouts.ORDERED: row.on_order, Whereabouts.GONE: gone}
+        row.unpaired = _count_by_place(row)
+
     by_key = index_by_key(held)
-    new, exported = _pair_exported((lot for lot in parsed.lots if lot.is_exported), by_key)
-    known, unknown = _split_by_keys((lot for lot in parsed.lots if not lot.is_exported), by_key)
-    unknown += exported
+    exported_lots = [lot for lot in parsed.lots if lot.is_exported]
+    other_lots = [lot for lot in parsed.lots if not lot.is_exported]
+    new, unknown_exported = _pair_exported(exported_lots, by_key)
+    known, unknown = _split_by_keys(other_lots, by_key)
+    unknown += unknown_exported
 
     # Rows with the file's kind of numbers are other bottles than those with a new number.
-    numbered = {
-        row for row in held if parsed.key_prefix and any(k.startswith(parsed.key_prefix) for k in row.file_keys)
-    }
-    for is_own in (True, False):
-        sought = [each for each in known if each.row and each.row.is_own == is_own]
-        rows = [row for row in held if row in numbered and row.is_own == is_own]
-        _pair_alike(sought, rows, parsed, _source_and_size, _source_and_size)
+    numbered_rows, other_rows = _split_by_prefix(held, parsed.key_prefix)
+    _pair_numbered(known, numbered_rows, parsed)
     if by_details:
-        others = [row for row in held if row.is_own and row not in numbered]
-        for identify in (_with_size(source_of, parsed), _with_size(name_of, parsed)):
-            _pair_alike(unknown, others, parsed, identify, identify)
-        _pair_renamed(unknown, others, parsed)
-        wine_of = _with_size(find_wines([each.lot for each in unknown if each.count]), parsed)
-        _pair_alike(unknown, others, parsed, _with_size(attrgetter("wine_id"), parsed), wine_of)
+        own_rows = [row for row in other_rows if row.is_own]
+        _pair_by_details(unknown, own_rows, parsed, find_wines)
+
     return new + [_as_lot(each) for each in unknown if each.count]
 
 
@@ -174,9 +189,13 @@ def _source_and_size(details: BottleDetails) -> Hashable:
 
 
 def _with_size(identify: Identify, parsed: ParsedFile) -> Identify:
-    if "size_ml" not in parsed.fields:
-        return identify
-    return lambda details: (wine := identify(details)) and (wine, details.size_ml)
+    """Returns a function that also tells a wine's sizes apart, if the file has sizes."""
+
+    def identify_with_size(details: BottleDetails) -> Hashable:
+        wine = identify(details)
+        return (wine, details.size_ml) if wine else ""
+
+    return identify_with_size if "size_ml" in parsed.fields else identify
 
 
 def _share_keys(held: Sequence[HeldRow]) -> None:
@@ -185,11 +204,15 @@ def _share_keys(held: Sequence[HeldRow]) -> None:
     for row in held:
         if row.imported_by and row.bottles and not row.file_keys:
             moved[_origin(row)].append(row)
-    for row in held if moved else ():
+    if not moved:
+        return
+
+    for row in held:
         targets = moved[_origin(row)]
         while targets and len(row.file_keys) > row.bottles:
-            targets[-1].file_keys.append(row.file_keys.pop())
-            if len(targets[-1].file_keys) == targets[-1].bottles:
+            target = targets[-1]
+            target.file_keys.append(row.file_keys.pop())
+            if len(target.file_keys) == target.bottles:
                 targets.pop()
 
 
@@ -198,54 +221,136 @@ def _origin(row: HeldRow) -> Hashable:
     return row.imported_by, details.name, details.vintage, details.size_ml, details.purchased_on
 
 
+def _count_by_place(row: HeldRow) -> dict[Whereabouts, int]:
+    gone = max(len(row.file_keys) - row.bottles, 0)
+    return {Whereabouts.CELLAR: row.quantity, Whereabouts.ORDERED: row.on_order, Whereabouts.GONE: gone}
+
+
 def _pair_exported(lots: Iterable[Lot], by_key: Mapping[str, HeldRow]) -> tuple[list[Lot], list[_Sought]]:
     """Pairs the rows of our own export by their keys. Returns those that are new, and those to pair by details."""
-    new, sought = [], []
+    new = []
+    sought = []
     for lot in lots:
-        keys = [key for key in lot.keys if normalize_key(key) in by_key]
-        rows = [by_key[normalize_key(key)] for key in keys]
-        # A key may have been shared with moved bottles, but the export has it in its stored row.
-        if row := next((row for row in rows if not set(row.keys).isdisjoint(lot.keys)), rows[0] if rows else None):
-            row.pairs[id(lot)] = Pair(lot, Counter({**row.unpaired, Whereabouts.GONE: 0}), keys)
+        known_keys = [key for key in lot.keys if normalize_key(key) in by_key]
+        if known_keys:
+            row = _find_exported_row(lot, known_keys, by_key)
+            row.pairs[id(lot)] = Pair(lot, Counter({**row.unpaired, Whereabouts.GONE: 0}), known_keys)
             row.unpaired = dict.fromkeys(Whereabouts, 0)
-        elif lot.entries or bool(lot.quantity) == bool(lot.on_order):
-            new.append(lot)
-        else:
+        elif _is_in_one_place(lot) and not lot.entries:
             sought.append(_Sought(lot, lot.quantity + lot.on_order, []))
+        else:
+            new.append(lot)
     return new, sought
+
+
+def _find_exported_row(lot: Lot, known_keys: Sequence[str], by_key: Mapping[str, HeldRow]) -> HeldRow:
+    rows = [by_key[normalize_key(key)] for key in known_keys]
+    # A key may have been shared with moved bottles, but the export has it in its stored row.
+    for row in rows:
+        if set(row.keys).intersection(lot.keys):
+            return row
+    return rows[0]
+
+
+def _is_in_one_place(lot: Lot) -> bool:
+    """Returns whether a lot has bottles in the cellar or on order, but not both."""
+    return bool(lot.quantity) != bool(lot.on_order)
 
 
 def _split_by_keys(lots: Iterable[Lot], by_key: Mapping[str, HeldRow]) -> tuple[list[_Sought], list[_Sought]]:
     """Returns the bottles whose keys the cellar has, and the others."""
-    known, unknown = [], []
+    known = []
+    unknown = []
     for lot in lots:
-        keys: defaultdict[HeldRow | None, list[str]] = defaultdict(list)
+        keys_by_row = defaultdict(list)
+        new_keys = []
         for key in lot.keys:
-            keys[by_key.get(normalize_key(key))].append(key)
-        new_keys = keys.pop(None, [])
-        known += [_Sought(lot, len(each), each, row) for row, each in keys.items()]
-        if count := lot.quantity + lot.on_order - len(lot.keys) + len(new_keys):
-            unknown.append(_Sought(lot, count, new_keys))
+            if row := by_key.get(normalize_key(key)):
+                keys_by_row[row].append(key)
+            else:
+                new_keys.append(key)
+
+        unknown_count = lot.quantity + lot.on_order
+        for row, keys in keys_by_row.items():
+            known.append(_Sought(lot, len(keys), keys, row))
+            unknown_count -= len(keys)
+        if unknown_count:
+            unknown.append(_Sought(lot, unknown_count, new_keys))
     return known, unknown
 
 
+def _split_by_prefix(held: Sequence[HeldRow], prefix: str) -> tuple[list[HeldRow], list[HeldRow]]:
+    """Returns the rows with the file's kind of numbers, such as barcodes, and the others."""
+    numbered = []
+    others = []
+    for row in held:
+        if prefix and any(key.startswith(prefix) for key in row.file_keys):
+            numbered.append(row)
+        else:
+            others.append(row)
+    return numbered, others
+
+
+def _pair_numbered(known: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile) -> None:
+    """Pairs the bottles whose numbers the cellar has. Keeps the user's own apart from those of other members."""
+    for is_own in (True, False):
+        sought = [each for each in known if each.row and each.row.is_own == is_own]
+        candidates = [row for row in rows if row.is_own == is_own]
+        _pair_alike(sought, candidates, parsed, of_row=_source_and_size, in_file=_source_and_size)
+
+
+def _pair_by_details(
+    sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile, find_wines: FindWines
+) -> None:
+    """Pairs bottles by each way to recognise their wine, the surest first. Each step takes those that are left."""
+    # The wine's number in the program that wrote the file, such as CellarTracker's iWine.
+    source = _with_size(source_of, parsed)
+    _pair_alike(sought, rows, parsed, of_row=source, in_file=source)
+
+    # The words of its name: “Château Montrose” and “MONTROSE, Chateau”.
+    name = _with_size(name_of, parsed)
+    _pair_alike(sought, rows, parsed, of_row=name, in_file=name)
+
+    # Another name from the same cells: “Sonnenuhr” and “Sonnenuhr Kabinett”.
+    _pair_renamed(sought, rows, parsed)
+
+    # The catalogue's wine, under any name that finds it.
+    lots_left = [each.lot for each in sought if each.count]
+    found_wine = _with_size(find_wines(lots_left), parsed)
+    linked_wine = _with_size(attrgetter("wine_id"), parsed)
+    _pair_alike(sought, rows, parsed, of_row=linked_wine, in_file=found_wine)
+
+
 def _pair_alike(
-    sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile, of_row: Identify, in_file: Identify
+    sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile, *, of_row: Identify, in_file: Identify
 ) -> None:
     """Pairs the bottles of each wine, the most similar first. A wine for which a function returns "" is left out."""
-    wines: defaultdict[Hashable, tuple[list[_Sought], list[HeldRow]]] = defaultdict(lambda: ([], []))
+    sought_by_wine = defaultdict(list)
     for each in sought:
-        if each.count and (wine := in_file(each.row.listed_as if each.row else each.lot.details)):
-            wines[wine][0].append(each)
-    for row in rows if wines else ():
+        details = each.row.listed_as if each.row else each.lot.details
+        if each.count and (wine := in_file(details)):
+            sought_by_wine[wine].append(each)
+    if not sought_by_wine:
+        return
+
+    rows_by_wine = defaultdict(list)
+    for row in rows:
         if any(row.unpaired.values()):
-            for wine in {of_row(row.listed_as), of_row(row.details)} & wines.keys():
-                wines[wine][1].append(row)
-    for bottles, candidates in wines.values():
-        for likeness in LIKENESSES if candidates else ():
-            _pair_equal(bottles, candidates, likeness, parsed.fields)
-            if not (bottles := [each for each in bottles if each.count]):
-                break
+            for wine in {of_row(row.listed_as), of_row(row.details)}:
+                rows_by_wine[wine].append(row)
+
+    for wine, bottles in sought_by_wine.items():
+        if wine in rows_by_wine:
+            _pair_most_similar(bottles, rows_by_wine[wine], parsed.fields)
+
+
+def _pair_most_similar(sought: list[_Sought], rows: list[HeldRow], fields: set[str]) -> None:
+    """Pairs the bottles of one wine by ever fewer details, until none are left."""
+    for likeness in LIKENESSES:
+        _pair_equal(sought, rows, likeness, fields)
+        sought = [each for each in sought if each.count]
+        if not sought:
+            return
 
 
 def _pair_renamed(sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile) -> None:
@@ -253,53 +358,63 @@ def _pair_renamed(sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: Pa
 
     A name depends on the other rows of its file: it gets its Prädikat or grape once another wine has the same name.
     """
-    by_name = defaultdict(list)
     identify = _with_size(name_of, parsed)
+    rows_by_name = defaultdict(list)
     for row in rows:
         if any(row.unpaired.values()):
-            by_name[identify(row.listed_as)].append(row)
-    renamed = defaultdict(list)
-    for bottles in sought if by_name else ():
-        if bottles.count:
-            for wine in dict.fromkeys(map(identify, parsed.list_other_names(bottles.lot.details))):
-                renamed[wine].append(bottles)
-    for wine, candidates in by_name.items():
-        for likeness in (LIKENESSES[0], PURCHASE) if wine in renamed else ():
-            _pair_equal(renamed[wine], candidates, likeness, parsed.fields)
+            rows_by_name[identify(row.listed_as)].append(row)
+    if not rows_by_name:
+        return
+
+    sought_by_name = defaultdict(list)
+    for each in sought:
+        if each.count:
+            other_names = {identify(details) for details in parsed.list_other_names(each.lot.details)}
+            for name in other_names:
+                sought_by_name[name].append(each)
+
+    for name, candidates in rows_by_name.items():
+        if name in sought_by_name:
+            _pair_equal(sought_by_name[name], candidates, ALL_DETAILS, parsed.fields)
+            _pair_equal(sought_by_name[name], candidates, PURCHASE, parsed.fields)
 
 
 def _pair_equal(sought: list[_Sought], rows: list[HeldRow], likeness: Sequence[str], fields: set[str]) -> None:
     """Pairs bottles of one wine that are equal in those details of `likeness` that the file has."""
     names = [name for name in likeness if name in fields]
-    equal: defaultdict[Hashable, list[HeldRow]] = defaultdict(list)
-    for row in reversed(rows):
+    rows_by_values: defaultdict[Hashable, list[HeldRow]] = defaultdict(list)
+    for row in reversed(rows):  # `_take` begins with the last
         if _may_be_corrected(row, likeness):
-            for values in {tuple(getattr(details, name) for name in names) for details in (row.details, row.listed_as)}:
-                equal[values].append(row)
-    # By whether the file has them on order. An order that has arrived here must be the same purchase.
-    places = [
-        (False, Whereabouts.CELLAR),
-        (True, Whereabouts.ORDERED),
-        (False, Whereabouts.ORDERED),
-        (False, Whereabouts.GONE),
-    ]
-    places += [(True, Whereabouts.CELLAR), (True, Whereabouts.GONE)] if "purchased_on" in likeness else []
-    for is_ordered, place in places:
-        free: dict[Hashable, list[HeldRow]] = {}
+            for values in {_values_of(row.details, names), _values_of(row.listed_as, names)}:
+                rows_by_values[values].append(row)
+
+    places = PLACES_OF_SAME_PURCHASE if "purchased_on" in likeness else PLACES
+    for place_in_file, place_here in places:
+        rows_left: dict[Hashable, list[HeldRow]] = {}
         for each in sought:
-            if each.count and bool(each.lot.on_order) == is_ordered:
-                values = tuple(getattr(each.lot.details, name) for name in names)
-                if values not in free:
-                    free[values] = equal[values].copy()
-                _take(each, free[values], place)
+            if each.count and each.place_in_file is place_in_file:
+                values = _values_of(each.lot.details, names)
+                if values not in rows_left:
+                    rows_left[values] = rows_by_values[values].copy()
+                _take(each, rows_left[values], place_here)
+
+
+def _values_of(details: BottleDetails, names: Sequence[str]) -> Hashable:
+    return tuple(getattr(details, name) for name in names)
 
 
 def _may_be_corrected(row: HeldRow, likeness: Sequence[str]) -> bool:
     """Returns whether bottles with nothing else in common can be this row's, and not another purchase."""
     if "purchased_on" in likeness or not row.listed_as.purchased_on:
         return True
-    # A finished wine with another date was bought again. So was one that no file has listed, at another price.
-    return bool(row.bottles and (row.file_keys or "paid" in likeness or not row.listed_as.paid))
+
+    # A finished wine with another date was bought again.
+    if not row.bottles:
+        return False
+
+    # So was one that no file has listed, at another price.
+    price_fits = "paid" in likeness or not row.listed_as.paid
+    return bool(row.file_keys) or price_fits
 
 
 def _take(sought: _Sought, rows: list[HeldRow], place: Whereabouts) -> None:
@@ -309,7 +424,8 @@ def _take(sought: _Sought, rows: list[HeldRow], place: Whereabouts) -> None:
         if count := min(sought.count, row.unpaired[place]):
             pair = row.pairs.setdefault(id(sought.lot), Pair(sought.lot))
             pair.counts[place] += count
-            pair.keys += sought.keys[:count] if sought.row else []
+            if sought.row:
+                pair.keys += sought.keys[:count]
             del sought.keys[:count]
             sought.count -= count
             row.unpaired[place] -= count
@@ -321,5 +437,6 @@ def _as_lot(sought: _Sought) -> Lot:
     lot = sought.lot
     if sought.count == lot.quantity + lot.on_order:
         return lot
-    quantity, on_order = (0, sought.count) if lot.on_order else (sought.count, 0)
-    return Lot(lot.details, quantity, sought.keys, on_order)
+    if lot.on_order:
+        return Lot(lot.details, quantity=0, keys=sought.keys, on_order=sought.count)
+    return Lot(lot.details, quantity=sought.count, keys=sought.keys)
