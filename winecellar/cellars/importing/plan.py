@@ -11,7 +11,8 @@ from django.conf import settings
 from pricing.names.matching import Match
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.importing import labels
-from winecellar.cellars.importing.compare.differences import Changes, DiaryRow, DifferenceKind, compare_file
+from winecellar.cellars.importing.compare.consumed import DiaryRow
+from winecellar.cellars.importing.compare.differences import Changes, DifferenceKind, compare_file
 from winecellar.cellars.importing.compare.members import count_common_wines, list_notes_beside
 from winecellar.cellars.importing.compare.pairs import HeldRow
 from winecellar.cellars.importing.compare.refreshes import Refresh, find_refreshes

@@ -10,27 +10,24 @@ import hashlib
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from datetime import date
 from enum import StrEnum
 from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any
 
 from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, FIELDS, BottleDetails
-from winecellar.cellars.bottles.keys import new_key, normalize_key
+from winecellar.cellars.importing.compare.consumed import ConsumedChanges, DiaryRow, compare_consumed
 from winecellar.cellars.importing.compare.members import select_compared
 from winecellar.cellars.importing.compare.pairs import (
     FindWines,
     HeldRow,
-    Identify,
     Pair,
     Whereabouts,
-    index_by_key,
     name_of,
     pair_bottles,
     source_of,
 )
-from winecellar.cellars.importing.parsed_rows import Consumed, ConsumptionDetails, Lot, ParsedFile
-from winecellar.cellars.note_fields import is_same_text, join_texts
+from winecellar.cellars.importing.parsed_rows import ConsumptionDetails, Lot, ParsedFile
+from winecellar.cellars.note_fields import is_same_text
 
 # A preview lists changes in this order, and then those of further fields. The IDs of stored previews depend on it.
 LISTED_FIRST = (
@@ -89,17 +86,6 @@ class Difference:
         return "vintage" in self.values or ("name" in self.values and has_other_id)
 
 
-class DiaryRow(NamedTuple):
-    """An entry of the diary. It `is_own` if the user who imports the file made it."""
-
-    id: int
-    bottle_id: int
-    on: date
-    rating: int | None
-    note: str
-    is_own: bool
-
-
 @dataclass(slots=True)
 class Changes:
     """The changes that importing a file makes.
@@ -135,7 +121,7 @@ def compare_file(
     in_file = _find_wines_in_file(parsed, held)
     versions = _find_earlier_versions(held, in_file, same_name)
     if parsed.consumed:
-        _compare_consumed(parsed, changes, held, rows, diary)
+        _add_consumed(changes, compare_consumed(parsed, held, rows, diary))
     is_export = any(lot.is_exported for lot in parsed.lots)
     has_orders = any(lot.on_order for lot in parsed.lots)
     repeated_wines = set(map(name_of, parsed.repeated))
@@ -187,6 +173,14 @@ def _find_earlier_versions(held: Sequence[HeldRow], in_file: set[HeldRow], same_
             of_import[wine] = of_import.get(wine) or row in in_file
     versions = {pk for pk, found in wines.items() if 2 * sum(found.values()) >= len(found)}
     return versions.union(same_name) if not versions.isdisjoint(same_name) else versions
+
+
+def _add_consumed(changes: Changes, consumed: ConsumedChanges) -> None:
+    changes.new += consumed.history
+    changes.existing += consumed.existing
+    changes.noted = consumed.noted
+    for row, entry in consumed.leaving:
+        changes.differences.append(Difference(DifferenceKind.CONSUMED, row, entry.quantity, entry=entry))
 
 
 def _compare_pair(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt | None) -> Iterator[Difference]:
@@ -277,88 +271,11 @@ def _find_missing(row: HeldRow, doubt: Doubt | None, *, is_export: bool) -> Iter
     """Yields the bottles that a file has listed before and this one lacks. Our own export should have them all."""
     count = row.unpaired[Whereabouts.CELLAR] + row.unpaired[Whereabouts.ORDERED]
     if not is_export:
-        count -= max(row.bottles - len(row.file_keys), 0)
+        count -= row.never_listed
     if count > 0:
         yield Difference(
             DifferenceKind.FEWER, row, count, doubt, on_order=min(count, row.unpaired[Whereabouts.ORDERED])
         )
-
-
-def _compare_consumed(
-    parsed: ParsedFile,
-    changes: Changes,
-    held: Sequence[HeldRow],
-    all_rows: Sequence[HeldRow],
-    diary: Iterable[DiaryRow],
-) -> None:
-    """Sorts the file's consumed bottles into those that the diary has, that leave the cellar now, and older ones."""
-    identify = source_of if "source_wine" in parsed.fields else name_of
-    by_key = index_by_key(held)
-    entries = _index_diary(diary, held, all_rows, identify)
-    missing: defaultdict[Hashable, list[HeldRow]] = defaultdict(list)
-    for own in held:
-        if parsed.has_all and own.is_own:
-            count = own.unpaired[Whereabouts.CELLAR] - max(own.bottles - len(own.file_keys), 0)
-            missing[identify(own.listed_as), own.listed_as.size_ml] += [own] * count
-    history: list[Consumed] = []
-    for each in parsed.consumed:
-        details, entry = each.details, each.entry
-        names = (details, *parsed.list_other_names(details)) if parsed.has_whole_names else (details,)
-        if same_day := next(filter(None, (entries[identify(name), entry.on] for name in names)), None):
-            old = same_day.pop(0)
-            merged = _merge(old, entry)
-            if merged and not old.is_own and (old.rating or old.note):  # each member keeps their own words
-                history.append(each)
-                continue
-            changes.existing += 1
-            if merged:
-                changes.noted[old.id] = merged
-            continue
-        if each.key in by_key:  # in the diary, where the owner has changed its date
-            changes.existing += 1
-            continue
-        row, rows = by_key.get(normalize_key(each.bottle_key)), missing[identify(details), details.size_ml]
-        if row is None and rows and not each.is_tasting and rows[-1].unpaired[Whereabouts.CELLAR] >= entry.quantity:
-            row = rows[-1]
-            del rows[-entry.quantity :]
-        if row is None:
-            history.append(each)
-        elif row.unpaired[Whereabouts.CELLAR] >= entry.quantity:
-            row.unpaired[Whereabouts.CELLAR] -= entry.quantity
-            changes.differences.append(Difference(DifferenceKind.CONSUMED, row, entry.quantity, entry=entry))
-        else:
-            changes.existing += 1  # opened here, on another day
-    changes.new += _make_history(history, used_keys=index_by_key(all_rows))
-
-
-def _index_diary(
-    diary: Iterable[DiaryRow], held: Sequence[HeldRow], all_rows: Sequence[HeldRow], identify: Identify
-) -> defaultdict[tuple[Hashable, date], list[DiaryRow]]:
-    """Returns the user's own entries and then the others of the compared rows, by their wine and day."""
-    by_id, compared = {row.id: row for row in all_rows}, set(held)
-    entries = defaultdict(list)
-    for entry in sorted(diary, key=lambda entry: not entry.is_own):
-        row = by_id.get(entry.bottle_id)
-        if row and (entry.is_own or row in compared):
-            entries[identify(row.listed_as), entry.on].append(entry)
-    return entries
-
-
-def _make_history(consumed: Iterable[Consumed], *, used_keys: Collection[str]) -> list[Lot]:
-    """Returns lots without bottles for the entries. Another member's entry of that wine and day has the same key."""
-    lots: dict[BottleDetails, Lot] = {}
-    for each in consumed:
-        lot = lots.setdefault(each.details, Lot(each.details, 0, []))
-        lot.keys.append(new_key() if each.key in used_keys else each.key)
-        lot.entries.append(each.entry)
-    return list(lots.values())
-
-
-def _merge(old: DiaryRow, new: ConsumptionDetails) -> ConsumptionDetails | None:
-    """Merges a file's rating and note into a diary entry. Returns None if there is nothing new."""
-    rating = old.rating or new.rating
-    note = join_texts(old.note, new.note)
-    return None if (rating, note) == (old.rating, old.note) else new._replace(rating=rating, note=note)
 
 
 def _give_ids(differences: Iterable[Difference]) -> None:

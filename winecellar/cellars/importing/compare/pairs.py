@@ -87,6 +87,11 @@ class HeldRow:
         return self.quantity + self.on_order
 
     @property
+    def never_listed(self) -> int:
+        """Returns the number of its bottles that no file has listed."""
+        return max(self.bottles - len(self.file_keys), 0)
+
+    @property
     def site_keys(self) -> list[str]:
         return [key for key in self.keys if key.startswith((SITE_KEY, CONSUMED_KEY))]
 
