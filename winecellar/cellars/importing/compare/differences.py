@@ -12,7 +12,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from operator import attrgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, FIELDS, BottleDetails
 from winecellar.cellars.importing.compare.consumed import ConsumedChanges, DiaryRow, compare_consumed
@@ -101,6 +101,15 @@ class Changes:
     differences: list[Difference] = field(default_factory=list)
     noted: dict[int, ConsumptionDetails] = field(default_factory=dict)
     listed: set[HeldRow] = field(default_factory=set)
+
+
+class _FieldChange(NamedTuple):
+    """The values of fields that change together: in the file, in the cellar, and in the last file that listed them."""
+
+    names: tuple[str, ...]
+    new: list[Any]
+    stored: list[Any]
+    last_listed: list[Any]
 
 
 def compare_file(
@@ -208,32 +217,68 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
     details = _keep_line_breaks(pair.lot.details, row)
     if not pair.bottles or _pick_compared(details) == _pick_compared(row.details):
         return
-    values: defaultdict[Doubt | None, dict[str, Any]] = defaultdict(dict)
-    for names in COMPARED if pair.keys or _was_misnamed(row, details, parsed) else COMPARED_WITHOUT_KEY:
-        new, old, before = ([getattr(each, name) for name in names] for each in (details, row.details, row.listed_as))
-        if not any(new) or parsed.fields.isdisjoint(names):
+
+    may_rename = pair.keys or _was_misnamed(row, details, parsed)
+    compared = COMPARED if may_rename else COMPARED_WITHOUT_KEY
+
+    values_by_doubt: defaultdict[Doubt | None, dict[str, Any]] = defaultdict(dict)
+    for names in compared:
+        if parsed.fields.isdisjoint(names):
             continue
-        if names == GRAPES and row.never_had_grapes:  # refreshes.py adds them
-            continue
-        if names[0] in AUTHORS_FIELDS and row.has_others_note:  # members.py adds the file's note beside it
-            continue
-        if names == WINDOW:
-            new, before = _complete_window(new, old), _complete_window(before, old)
-        if new in (old, before):
-            continue
-        # In older rows, `file_values` lacks the grapes even if the owner has changed them.
-        may_be_edited = not row.in_file or (names == GRAPES and row.changed_at)
-        if old != before or (any(old) and may_be_edited):
-            reason: Doubt | None = Doubt.EDITED
-        elif names == PAID and any(old) and row.details.purchased_on and "purchased_on" not in parsed.fields:
-            reason = Doubt.LESS_EXACT  # lists without purchases have average prices
-        elif names == ("note",) and pair.lot.is_exported and _is_like_a_value(row.details.note):
-            reason = Doubt.REFORMATTED
-        else:
-            reason = doubt if any(old) else None
-        values[reason].update(zip(names, new, strict=True))
-    for reason, changed in values.items():
-        yield Difference(DifferenceKind.CHANGED, row, pair.bottles, reason, pair, values=changed)
+        if change := _find_change(row, details, names):
+            reason = _find_doubt_about_change(change, row, pair, parsed)
+            if reason is None and any(change.stored):  # any list may fill an empty field
+                reason = doubt
+            values_by_doubt[reason].update(zip(names, change.new, strict=True))
+
+    for reason, values in values_by_doubt.items():
+        yield Difference(DifferenceKind.CHANGED, row, pair.bottles, reason, pair, values=values)
+
+
+def _find_change(row: HeldRow, details: BottleDetails, names: tuple[str, ...]) -> _FieldChange | None:
+    """Returns how the file's details change these fields of a row, or None if they say nothing new."""
+    if names == GRAPES and row.never_had_grapes:  # refreshes.py adds them
+        return None
+    if names[0] in AUTHORS_FIELDS and row.has_others_note:  # members.py adds the file's note beside it
+        return None
+
+    new = [getattr(details, name) for name in names]
+    if not any(new):
+        return None
+
+    stored = [getattr(row.details, name) for name in names]
+    last_listed = [getattr(row.listed_as, name) for name in names]
+    if names == WINDOW:
+        new = _complete_window(new, stored)
+        last_listed = _complete_window(last_listed, stored)
+
+    if new in (stored, last_listed):
+        return None
+    return _FieldChange(names, new, stored, last_listed)
+
+
+def _find_doubt_about_change(change: _FieldChange, row: HeldRow, pair: Pair, parsed: ParsedFile) -> Doubt | None:
+    """Returns why the stored value may be better than the file's."""
+    if change.stored != change.last_listed:
+        return Doubt.EDITED
+    if not any(change.stored):
+        return None
+
+    # The owner has changed the row, but we do not know which fields.
+    if not row.in_file:
+        return Doubt.EDITED
+
+    # In older rows, `file_values` lacks the grapes even if the owner has changed them.
+    if change.names == GRAPES and row.changed_at:
+        return Doubt.EDITED
+
+    # Lists without purchases have average prices.
+    if change.names == PAID and row.details.purchased_on and "purchased_on" not in parsed.fields:
+        return Doubt.LESS_EXACT
+
+    if change.names == ("note",) and pair.lot.is_exported and _is_like_a_value(row.details.note):
+        return Doubt.REFORMATTED
+    return None
 
 
 def _keep_line_breaks(details: BottleDetails, row: HeldRow) -> BottleDetails:
@@ -263,7 +308,8 @@ def _was_misnamed(row: HeldRow, details: BottleDetails, parsed: ParsedFile) -> b
 
 def _complete_window(new: list[Any], old: list[Any]) -> list[Any]:
     """Keeps the end of a drinking window that the file does not have, if it fits the other."""
-    first, last = new[0] or old[0], new[1] or old[1]
+    first = new[0] or old[0]
+    last = new[1] or old[1]
     return new if first and last and last < first else [first, last]
 
 
