@@ -103,6 +103,15 @@ class Changes:
     listed: set[HeldRow] = field(default_factory=set)
 
 
+class _FileScope(NamedTuple):
+    """The facts about a whole file that tell whether a bottle which it lacks is really gone."""
+
+    is_export: bool
+    has_orders: bool
+    has_rejected_rows: bool
+    repeated_wines: set[Hashable]
+
+
 class _FieldChange(NamedTuple):
     """The values of fields that change together: in the file, in the cellar, and in the last file that listed them."""
 
@@ -131,30 +140,24 @@ def compare_file(
     versions = _find_earlier_versions(held, in_file, same_name)
     if parsed.consumed:
         _add_consumed(changes, compare_consumed(parsed, held, rows, diary))
-    is_export = any(lot.is_exported for lot in parsed.lots)
-    has_orders = any(lot.on_order for lot in parsed.lots)
-    repeated_wines = set(map(name_of, parsed.repeated))
-    is_stock = bool(in_file and (parsed.bottles or parsed.finished or parsed.has_all)) and not is_additional
+
+    lists_stock = parsed.bottles or parsed.finished or parsed.has_all
+    may_remove_bottles = bool(in_file and lists_stock) and not is_additional
+    scope = _find_scope(parsed)
+
     for row in held:
-        doubt = None if row.imported_by in versions else Doubt.OTHER_LIST
+        list_doubt = None if row.imported_by in versions else Doubt.OTHER_LIST
         for pair in row.pairs.values():
             changes.existing += pair.bottles
             changes.gone += pair.counts[Whereabouts.GONE]
-            if pair.lot.is_exported and pair.keys:
-                changes.differences += _compare_exported(row, pair, parsed)
-            else:
-                changes.differences += _compare_pair(row, pair, parsed, doubt)
-        if not (is_stock and row.is_own):
-            continue
-        if parsed.rejected:
-            doubt = Doubt.REJECTED_ROWS
-        elif repeated_wines and name_of(row.listed_as) in repeated_wines:
-            doubt = Doubt.REPEATED_SHEET
-        elif is_export or (row.unpaired[Whereabouts.ORDERED] and not has_orders):
-            doubt = Doubt.OTHER_LIST
-        changes.differences += _find_missing(row, doubt, is_export=is_export)
-        if not doubt:
-            changes.listed.add(row)
+            changes.differences += _compare_pair(row, pair, parsed, list_doubt)
+
+        if may_remove_bottles and row.is_own:
+            missing_doubt = _find_doubt_about_missing(row, scope) or list_doubt
+            changes.differences += _find_missing(row, missing_doubt, is_export=scope.is_export)
+            if not missing_doubt:
+                changes.listed.add(row)
+
     for difference in changes.differences:
         if not difference.row.is_own:
             difference.doubt = Doubt.OTHER_MEMBER
@@ -175,13 +178,19 @@ def _find_wines_in_file(parsed: ParsedFile, held: Sequence[HeldRow]) -> set[Held
 
 def _find_earlier_versions(held: Sequence[HeldRow], in_file: set[HeldRow], same_name: Collection[int]) -> set[int]:
     """Returns the imports of which the file has at least half of the wines, and then also those with its name."""
-    wines: defaultdict[int, dict[Hashable, bool]] = defaultdict(dict)
+    imported_wines = defaultdict(set)
+    found_wines = defaultdict(set)
     for row in held:
         if row.imported_by and (row.bottles or row.pairs):
-            wine, of_import = (row.listed_as.name, row.listed_as.vintage), wines[row.imported_by]
-            of_import[wine] = of_import.get(wine) or row in in_file
-    versions = {pk for pk, found in wines.items() if 2 * sum(found.values()) >= len(found)}
-    return versions.union(same_name) if not versions.isdisjoint(same_name) else versions
+            wine = (row.listed_as.name, row.listed_as.vintage)
+            imported_wines[row.imported_by].add(wine)
+            if row in in_file:
+                found_wines[row.imported_by].add(wine)
+
+    versions = {pk for pk, wines in imported_wines.items() if len(found_wines[pk]) >= len(wines) / 2}
+    if versions.intersection(same_name):
+        versions.update(same_name)
+    return versions
 
 
 def _add_consumed(changes: Changes, consumed: ConsumedChanges) -> None:
@@ -193,6 +202,10 @@ def _add_consumed(changes: Changes, consumed: ConsumedChanges) -> None:
 
 
 def _compare_pair(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt | None) -> Iterator[Difference]:
+    if pair.lot.is_exported and pair.keys:
+        yield from _compare_exported(row, pair, parsed)
+        return
+
     if not pair.lot.on_order and (arrived := pair.counts[Whereabouts.ORDERED]):
         yield Difference(DifferenceKind.ARRIVED, row, arrived, doubt, pair)
     yield from _compare_details(row, pair, parsed, None if pair.keys else doubt)
@@ -200,12 +213,17 @@ def _compare_pair(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt | N
 
 def _compare_exported(row: HeldRow, pair: Pair, parsed: ParsedFile) -> Iterator[Difference]:
     """Compares a row with its export, which may be older than the owner's last change."""
-    lot, doubt = pair.lot, Doubt.EDITED if row.changed_at else None
-    in_cellar, on_order = lot.quantity - row.quantity, lot.on_order - row.on_order
-    if (arrived := min(in_cellar, -on_order)) > 0:
-        in_cellar, on_order = in_cellar - arrived, on_order + arrived
+    doubt = Doubt.EDITED if row.changed_at else None
+    more_in_cellar = pair.lot.quantity - row.quantity
+    more_on_order = pair.lot.on_order - row.on_order
+
+    if more_in_cellar > 0 and more_on_order < 0:
+        arrived = min(more_in_cellar, -more_on_order)
+        more_in_cellar -= arrived
+        more_on_order += arrived
         yield Difference(DifferenceKind.ARRIVED, row, arrived, doubt, pair)
-    for count, ordered in ((in_cellar, 0), (on_order, on_order)):
+
+    for count, ordered in ((more_in_cellar, 0), (more_on_order, more_on_order)):
         if count:
             kind = DifferenceKind.MORE if count > 0 else DifferenceKind.FEWER
             yield Difference(kind, row, abs(count), doubt, pair, abs(ordered))
@@ -311,6 +329,28 @@ def _complete_window(new: list[Any], old: list[Any]) -> list[Any]:
     first = new[0] or old[0]
     last = new[1] or old[1]
     return new if first and last and last < first else [first, last]
+
+
+def _find_scope(parsed: ParsedFile) -> _FileScope:
+    return _FileScope(
+        is_export=any(lot.is_exported for lot in parsed.lots),
+        has_orders=any(lot.on_order for lot in parsed.lots),
+        has_rejected_rows=bool(parsed.rejected),
+        repeated_wines=set(map(name_of, parsed.repeated)),
+    )
+
+
+def _find_doubt_about_missing(row: HeldRow, scope: _FileScope) -> Doubt | None:
+    """Returns why the file may lack bottles of this row that the owner still has."""
+    if scope.has_rejected_rows:
+        return Doubt.REJECTED_ROWS
+    if scope.repeated_wines and name_of(row.listed_as) in scope.repeated_wines:
+        return Doubt.REPEATED_SHEET
+    if scope.is_export:  # it may be older than the row
+        return Doubt.OTHER_LIST
+    if row.unpaired[Whereabouts.ORDERED] and not scope.has_orders:
+        return Doubt.OTHER_LIST
+    return None
 
 
 def _find_missing(row: HeldRow, doubt: Doubt | None, *, is_export: bool) -> Iterator[Difference]:
