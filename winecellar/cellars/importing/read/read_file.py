@@ -32,36 +32,62 @@ class _OpenedSheet(NamedTuple):
 
 
 def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> ParsedFile:
-    """Raises UnreadableCellarFileError."""
+    """Reads the sheets that we use into one parsed file. Raises UnreadableCellarFileError."""
     parsed = ParsedFile()
     with refusing(file):
         sheets = [_keep(*study_sheet(file, index, sheet)) for index, sheet in enumerate(open_sheets(file, limits))]
     sheets = _leave_out_uncounted(sheets, parsed)
     sheets = _leave_out_views(file, sheets, parsed, formats, limits)
-    if sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells) > limits.total:
+    _check_total(sheets, limits)
+
+    for sheet in sheets:
+        for question in sheet.questions:
+            parsed.ask(f"{sheet.layout.name}: {question}" if len(sheets) > 1 else question)
+        _add_sheet(sheet, parsed, formats, limits)
+    parsed.has_all |= bool(parsed.bottles and parsed.consumed)
+
+    _check_result(parsed, sheets, limits)
+    return parsed
+
+
+def _check_total(sheets: list[_OpenedSheet], limits: CellarLimits) -> None:
+    """Refuses a file that plainly has too many bottles, before its rows are parsed."""
+    total = sum(sheet.cells.count_plain_bottles(limits.per_row) for sheet in sheets if sheet.cells)
+    if total > limits.total:
         raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=limits.total))
-    for layout, cells, _, questions in sheets:
-        columns = _list_columns(layout)
-        summary = CellarSheetSummary(layout.name, layout.use, columns, lacks_quantity=layout.lacks_quantity)
-        parsed.sheets.append(summary)
-        if cells:
-            before = parsed.bottles
-            for question in questions:
-                parsed.ask(f"{layout.name}: {question}" if len(sheets) > 1 else question)
-            SheetReader(cells, parsed, formats, limits).read()
-            summary.rows, summary.bottles = len(cells.rows), parsed.bottles - before
-            if layout.use is Use.NOTES and not (parsed.lots or parsed.wishes):
-                summary.columns = [(title, kind if kind in note_rows.USED_KINDS else "") for title, kind in columns]
-            parsed.table = parsed.table or layout.table
-            parsed.has_all |= "status" in layout.kinds
-            parsed.has_whole_names |= bool(layout.program.marks)
+
+
+def _add_sheet(sheet: _OpenedSheet, parsed: ParsedFile, formats: Formats, limits: CellarLimits) -> None:
+    """Adds a sheet's summary to the parsed file, and its rows if it is used."""
+    layout = sheet.layout
+    columns = _list_columns(layout)
+    summary = CellarSheetSummary(layout.name, layout.use, columns, lacks_quantity=layout.lacks_quantity)
+    parsed.sheets.append(summary)
+    if not sheet.cells:
+        return
+
+    bottles_before = parsed.bottles
+    SheetReader(sheet.cells, parsed, formats, limits).read()
+    summary.rows = len(sheet.cells.rows)
+    summary.bottles = parsed.bottles - bottles_before
+
+    has_only_notes = layout.use is Use.NOTES and not (parsed.lots or parsed.wishes)
+    if has_only_notes:
+        summary.columns = [(title, kind if kind in note_rows.USED_KINDS else "") for title, kind in columns]
+
+    parsed.table = parsed.table or layout.table
+    parsed.has_all |= "status" in layout.kinds
+    parsed.has_whole_names |= bool(layout.program.marks)
+
+
+def _check_result(parsed: ParsedFile, sheets: list[_OpenedSheet], limits: CellarLimits) -> None:
+    """Refuses a file that has only scanned labels, or too many bottles in its average row."""
     is_empty = not (parsed.lots or parsed.consumed or parsed.notes or parsed.wishes or parsed.rejected)
     if is_empty and any(sheet.layout.has_scans for sheet in sheets):
         raise UnreadableCellarFileError(labels.VIVINO_SCANS)
-    parsed.has_all |= bool(parsed.bottles and parsed.consumed)
+
     if parsed.bottles > limits.mean * parsed.rows:
         raise UnreadableCellarFileError(labels.IMPLAUSIBLE_QUANTITIES.format(bottles=parsed.bottles, rows=parsed.rows))
-    return parsed
 
 
 def _list_columns(layout: CellarLayout) -> list[tuple[str, str]]:
