@@ -112,21 +112,24 @@ class SheetReader:
         return self.notes.read(index, row)
 
     def _read_bottles(self, index: int, kept: KeptRow, row: Cells) -> str:
-        """Returns why the row is no wine, or "". Raises RowError."""
+        """Adds a row's bottles to the parsed file. Returns why the row is no wine, or "". Raises RowError."""
         name, vintage = self.fields.name(row, self.additions.get(index, ()))
-        has_vintage = words.is_plain_vintage(vintage) or bool(vintage and row.quantity and is_vintage(vintage))
-        if not (has_vintage or row.keys) and (words.is_total(kept.first) or words.is_total(name)):
+        if _is_total(kept, row, name, vintage):
             return labels.SKIPPED_TOTAL.format(cell=cells.quote(kept.first))
         if kept.heading and self._read_heading(kept.heading, name, vintage):
             return labels.SKIPPED_HEADING.format(cell=cells.quote(kept.heading))
         if not name:
-            if not vintage and not any(re.search(r"[^\W\d_]{4}", cell) for cell in kept.cells):
+            if not vintage and not _has_a_word(kept):
                 return labels.SKIPPED_NUMBERS
             raise RowError(labels.WINE_NAME_MISSING)
+
         use = self._find_use(row)
         packing = self.fields.packing(row, name, self.section.packing)
-        pack = self.count(row.pack) or 1 if row.pack else packing.pack
+        pack = packing.pack
+        if row.pack:
+            pack = self.count(row.pack) or 1
         counts = self._count(row, use, pack)
+
         paid = self._price(row, use, counts, pack)
         details = self.fields.details(
             index, row, name=name, vintage=vintage, size_ml=packing.size_ml, paid=paid, pack=pack
@@ -134,6 +137,7 @@ class SheetReader:
         if self.section.colour and not (details.colour or details.is_spirit):
             details = details._replace(colour=self.section.colour)
         details = self.fields.add_market_value(details, row, self._market_value(row, counts, pack))
+
         if row.keys and self._add_exported(row, details, counts):
             return ""
         if use is Use.WISHES:
@@ -144,6 +148,7 @@ class SheetReader:
             return labels.SKIPPED_SCAN.format(cell=cells.quote(name))
         elif use is not Use.CONSUMED or row.quantity:
             self.parsed.finished.append(details)
+
         if counts.consumed:
             self._add_consumed(index, row, details, counts.consumed)
         return ""
@@ -331,6 +336,20 @@ class SheetReader:
         if entry:
             lot.entries.append(entry)
         return True
+
+
+def _is_total(kept: KeptRow, row: Cells, name: str, vintage: str) -> bool:
+    """Returns whether a row is like “Total: 48”. One with our keys or a vintage is a wine, whatever its name."""
+    if row.keys or words.is_plain_vintage(vintage):
+        return False
+    if vintage and row.quantity and is_vintage(vintage):
+        return False
+    return words.is_total(kept.first) or words.is_total(name)
+
+
+def _has_a_word(kept: KeptRow) -> bool:
+    """Returns whether a cell has a word of at least four letters."""
+    return any(re.search(r"[^\W\d_]{4}", cell) for cell in kept.cells)
 
 
 def _find_priced_pack(header: str) -> int:
