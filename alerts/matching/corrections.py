@@ -75,31 +75,47 @@ def follow_vintages(messages: Sequence[Message]) -> None:
 
 
 def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime) -> None:
+    """Arms the alerts that were misled or are no longer met, and queues checks of those that wait and are met now."""
     all_alerts = list(rows.order_by("pk"))
     alerts = [alert for alert in all_alerts if not alert.has_matches]
     offers = AlertOffers(alerts)
     undecided = _find_undecided(alerts)
     misled = _find_misled({alert.pk: alert for alert in alerts}, offers, divided_shops) - undecided
+
     to_arm = set(misled)
     # The check of a pending alert is queued under the wine that it had.
     to_check = [alert for alert in all_alerts if alert.state == State.PENDING and not alert.deleted_at]
     for alert in alerts:
-        is_expired = alert.expires_at and alert.expires_at <= now
-        if alert.state in (State.PAUSED, State.PENDING) or alert.deleted_at or is_expired:
+        if not _is_watching(alert, now):
             continue
-        is_met = services.is_met(alert, offers)
-        if alert.state == State.FIRED and not is_met and alert.pk not in undecided:
+        if services.is_met(alert, offers):
+            is_waiting = alert.state == State.ARMED or alert.pk in misled
+            if is_waiting and alert.kind != Alert.Kind.LOW:
+                to_check.append(alert)
+        elif alert.state == State.FIRED and alert.pk not in undecided:
             to_arm.add(alert.pk)
-        is_waiting = alert.state == State.ARMED or alert.pk in misled
-        if is_waiting and is_met and alert.kind != Alert.Kind.LOW:
-            to_check.append(alert)
-    no_longer_met = Alert.objects.filter(pk__in=to_arm, state=State.FIRED)
-    no_longer_met.update(state=State.ARMED, snoozed_until_rise=False, known_offer_id="")
+
+    _arm(to_arm)
     # A wrong price must not keep back the email about a right one.
     Alert.objects.filter(pk__in=misled).update(**services.NO_MEMORY)
-    waiting_for_stock = [alert.pk for alert in to_check if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
+    _queue_checks(to_check, now)
+
+
+def _is_watching(alert: Alert, now: datetime) -> bool:
+    if alert.deleted_at or alert.state in (State.PAUSED, State.PENDING):
+        return False
+    return alert.expires_at is None or alert.expires_at > now
+
+
+def _arm(alert_ids: Collection[int]) -> None:
+    fired = Alert.objects.filter(pk__in=alert_ids, state=State.FIRED)
+    fired.update(state=State.ARMED, snoozed_until_rise=False, known_offer_id="")
+
+
+def _queue_checks(alerts: Sequence[Alert], now: datetime) -> None:
+    waiting_for_stock = [alert.pk for alert in alerts if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
     Alert.objects.filter(pk__in=waiting_for_stock).update(recheck_at=now)
-    services.check_again(to_check)
+    services.check_again(alerts)
 
 
 def _find_undecided(alerts: Sequence[Alert]) -> set[int]:
