@@ -4,24 +4,22 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from functools import partial
-from urllib.parse import urlsplit
 
 from selectolax.lexbor import LexborHTMLParser, SelectolaxError
 
 from pricing import labels
-from pricing.following.product_pages import markup, shop_words, unmarked
+from pricing.following.product_pages import shop_words, unmarked
 from pricing.following.product_pages.addresses import names_variant, split_address
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.product_pages.bottles_left import has_stock_count
 from pricing.following.product_pages.cases import read_minimum, sell_by, settle_case
 from pricing.following.product_pages.combination_form import CombinationForm, find_form
 from pricing.following.product_pages.counts import has_other_counts
-from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
+from pricing.following.product_pages.document import parse
 from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
 from pricing.following.product_pages.marked_up import confirm_prices
-from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
 from pricing.following.product_pages.own_part import OwnPart
-from pricing.following.product_pages.own_product import PageSubject, name_of
+from pricing.following.product_pages.page_markup import PageMarkup
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea, find_area
 from pricing.following.product_pages.shop_name import take_shop_name
@@ -33,7 +31,6 @@ from pricing.following.product_pages.tax_flag import has_unreliable_flag
 from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
 from pricing.following.product_pages.variations import read_variations
-from pricing.names.shop_names import is_producer
 from pricing.origins.tags import join_tags
 from security.capped_process import CapExceededError, run_capped
 
@@ -42,7 +39,6 @@ CPU_SECONDS = 4
 MEMORY_BYTES = 300_000_000
 _PASSWORD_FORM = "body.single-product form.post-password-form"  # noqa: S105
 _GROUP_FORM = "form.grouped_form"
-_SHOPS = frozenset({"organization", "website", "store", "onlinestore", "liquorstore", "localbusiness"})
 
 
 def read_product(body: bytes, *, content_type: str, url: str, may_read_text: bool = False) -> PageProduct:
@@ -63,64 +59,74 @@ def read_product(body: bytes, *, content_type: str, url: str, may_read_text: boo
 
 def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: bool = False) -> PageProduct:
     """Does the work of `read_product`, without its limits."""
+    page = _parse_public_page(body, content_type)
+    shown = ShownPrices(page)
+    markup = PageMarkup(page, url)
+
+    price_by_id = None
+    if may_read_text and not markup.has_any_product:
+        price_by_id = unmarked.find_price_by_id(page, shown)
+
+    heading = markup.subject.heading
+    if may_read_text and not (markup.own_nodes or price_by_id):  # the first heading may be the shop's name
+        heading = unmarked.find_heading(page, shown) or heading
+    visible = _find_product(page, url, markup, shown, heading=heading)
+
+    variant_reader = VariantReader(url, shown)
+    if variants := _read_markup(variant_reader, markup, visible.product.name, shown):
+        return visible.check(variants)
+    if variant_reader.has_seen_damaged:
+        raise visible.without_price(labels.ONLY_DAMAGED, in_stock=False)
+    if may_read_text and visible.has_readable_text:
+        return visible.read_text(price_by_id)
+
+    if visible.product.is_marked_up:
+        raise visible.without_price(labels.NO_PRICE)
+    if markup.has_several_products:
+        raise visible.without_price(labels.SEVERAL_PRODUCTS)
+    raise visible.without_price(labels.NO_PRODUCT)
+
+
+def _parse_public_page(body: bytes, content_type: str) -> LexborHTMLParser:
+    """Parses a page. Raises UnreadablePageError if it is too complex or asks for a password."""
     try:
         page = parse(body, content_type)
     except SelectolaxError as error:  # it accepts any text, so memory has run out
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
     if page.css_first(_PASSWORD_FORM):  # plugins leave the price in the markup
         raise UnreadablePageError(labels.PAGE_PROTECTED)
-    tags = markup.read_meta_tags(page)
-    formats = [markup.read_json_ld(page), markup.read_microdata(page), markup.read_rdfa(page)]
-    found = [markup.find_products(each) for each in formats]
-    subject, shown = PageSubject(page, tags, url), ShownPrices(page)
-    own = [nodes for each in (*found, markup.read_open_graph(tags)) if (nodes := subject.choose(each))]
-    by_id = unmarked.find_price_by_id(page, shown) if may_read_text and not (own or any(found)) else None
-    if may_read_text and not (own or by_id):
-        subject.heading = unmarked.find_heading(page, shown) or subject.heading
-    nodes = [node for each in own for node in each]
-    shops = _shop_names(formats[0], nodes, tags, url)
-    name, shop_name = take_shop_name(nodes, heading=subject.heading, shops=shops)
-    area, own_part = find_area(shown, name), OwnPart(page, name)
-    facts = read_facts(own_part, nodes)
-    form = find_form(own_part, url, facts) if own else None
+    return page
+
+
+def _find_product(
+    page: LexborHTMLParser, url: str, markup: PageMarkup, shown: ShownPrices, *, heading: str
+) -> _VisiblePage:
+    """Names the product, finds its part of the page, and reads everything about it except its variants."""
+    name, shop_name = take_shop_name(markup.own_nodes, heading=heading, shops=markup.shop_names)
+
+    area = find_area(shown, name)
+    own_part = OwnPart(page, name)
+    facts = read_facts(own_part, markup.own_nodes)
+    form = find_form(own_part, url, facts) if markup.own_nodes else None
     if form:
         area = form.without_options(area)
+
     described = read_attributes(name, facts=facts)
-    categories = [text_of(each, "name") for node in nodes for each in list_of(node.get("category"))]
     product = PageProduct(
         name=name,
         variants=(),
-        producer=_producer(nodes, described.producer, name, shops),
-        category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
-        tags=join_tags(described.tags, read_marked_up_tags(nodes)),
-        is_marked_up=bool(own and name),
-        delivers_to=_destinations(nodes),
-        canonical_url=subject.canonical_url,
+        producer=markup.find_producer(name, in_facts=described.producer),
+        category=markup.join_categories(in_facts=described.category),
+        tags=join_tags(described.tags, read_marked_up_tags(markup.own_nodes)),
+        is_marked_up=bool(markup.own_nodes and name),
+        delivers_to=markup.find_destinations(),
+        canonical_url=markup.subject.canonical_url,
         shop_name=shop_name,
         notices=list_notices(shown, area),
         has_other_counts=any(has_other_counts(line.text) for line in area.lines.values()),
         has_stock_count=any(has_stock_count(line.text) for line in area.lines.values()),
     )
-    visible = _VisiblePage(page, url, shown, area, own_part, facts, form, product)
-    image_url = absolute_url(url, tags.get("og:image", ""))
-    reader = VariantReader(url, shown)
-    variants = _read_markup(reader, own, name, shown, image_url=image_url) if name else []
-    if not variants and reader.has_seen_damaged:
-        raise visible.without_price(labels.ONLY_DAMAGED, in_stock=False)
-    if not variants and may_read_text and (name or shown.all) and not form:
-        others = [name_of(node) for each in found for node in each if not any(node is same for same in nodes)]
-        return visible.read_text(by_id, other_products=others, shops=shops, image_url=image_url)
-    if not product.is_marked_up:
-        raise visible.without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
-    if not variants:
-        raise visible.without_price(labels.NO_PRICE)
-    try:
-        if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
-            variants = [sell_by(_check_signs(variant, shown), variant.quantity) for variant in variations]
-            return replace(product, variants=tuple(variants), selected=_select(variants, url), is_as_marked_up=True)
-        return visible.check(variants)
-    except UnreadablePageError as error:
-        raise visible.without_price(str(error), in_stock=any(variant.in_stock for variant in variants)) from error
+    return _VisiblePage(page, url, markup, shown, area, own_part, facts, form, product)
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +135,7 @@ class _VisiblePage:
 
     page: LexborHTMLParser
     url: str
+    markup: PageMarkup
     shown: ShownPrices
     area: ProductArea
     own_part: OwnPart
@@ -137,6 +144,24 @@ class _VisiblePage:
     product: PageProduct
 
     def check(self, variants: list[Variant]) -> PageProduct:
+        """Replaces the markup's variants by the page's variations, or corrects them. Raises UnreadablePageError."""
+        try:
+            return self._read_variations(variants[0]) or self._correct(variants)
+        except UnreadablePageError as error:
+            in_stock = any(variant.in_stock for variant in variants)
+            raise self.without_price(str(error), in_stock=in_stock) from error
+
+    def _read_variations(self, in_markup: Variant) -> PageProduct | None:
+        """Returns the product with WooCommerce's variations, if it has any. Raises UnreadablePageError."""
+        offer = replace(in_markup, name=self.product.name)
+        variations = read_variations(self.own_part, self.markup.subject, offer, self.facts, self.shown, self.area)
+        if not variations:
+            return None
+        variants = [sell_by(_check_signs(each, self.shown), each.quantity) for each in variations]
+        selected = _select(variants, self.url)
+        return replace(self.product, variants=tuple(variants), selected=selected, is_as_marked_up=True)
+
+    def _correct(self, variants: list[Variant]) -> PageProduct:
         """Corrects the markup's variants. Raises UnreadablePageError."""
         area = confirm_prices(self.area, [variant.price for variant in variants])
         ignores_tax_flag = has_unreliable_flag(self.page, variants, area)
@@ -147,21 +172,26 @@ class _VisiblePage:
         is_as_marked_up = _are_marked_up(checked, variants, area)
         return replace(product, is_as_marked_up=is_as_marked_up, ignores_tax_flag=ignores_tax_flag)
 
-    def read_text(
-        self, by_id: ShownPrice | None, *, other_products: list[str], shops: set[str], image_url: str
-    ) -> PageProduct:
+    @property
+    def has_readable_text(self) -> bool:
+        """Returns whether the page shows a name or an amount, and is not one of PrestaShop's combinations."""
+        return bool(self.product.name or self.shown.all) and not self.form
+
+    def read_text(self, price_by_id: ShownPrice | None) -> PageProduct:
         """Makes a variant of each amount that may be the price. Raises UnreadablePageError."""
+        other_products = self.markup.list_other_products()
         area = unmarked.find_text_area(self.shown, self.product.name, other_products)
-        amounts = unmarked.list_amounts(self.shown, area, by_id)
+        amounts = unmarked.list_amounts(self.shown, area, price_by_id)
         reason = unmarked.find_refusal(
-            self.product, self.shown, area, amounts, other_products=other_products, shop_names=shops
+            self.product, self.shown, area, amounts, other_products=other_products, shop_names=self.markup.shop_names
         )
         if reason:
             raise self.without_price(reason)
+
         variants: list[Variant] = []
         for price, _ in amounts:
             currency = min(price.currencies) if len(price.currencies) == 1 else ""
-            variant = Variant(self.product.name, price.amount, currency, in_stock=True, image_url=image_url)
+            variant = Variant(self.product.name, price.amount, currency, in_stock=True, image_url=self.markup.image_url)
             variants += self._with_attributes(self._add_shown([variant], area)).variants
         return replace(
             self.product,
@@ -187,7 +217,8 @@ class _VisiblePage:
         if any(self.own_part.select(_GROUP_FORM)):
             variants = list(map(name_group, variants))
         elif self.form and len(variants) == 1:
-            variants, others = [self.form.name_chosen(variants[0])], self.form.list_others(self.product.name)
+            variants = [self.form.name_chosen(variants[0])]
+            others = self.form.list_others(self.product.name)
         else:
             variants = add_facts(variants, self.facts)
         if len(variants) == 1:
@@ -203,19 +234,19 @@ def _are_marked_up(checked: list[Variant], in_markup: list[Variant], area: Produ
     return {variant.price for variant in checked if variant.price} <= prices | with_tax
 
 
-def _read_markup(
-    reader: VariantReader, formats: list[list[Node]], name: str, shown: ShownPrices, *, image_url: str
-) -> list[Variant]:
-    """Returns the variants as the markup has them. `formats` has the product's nodes in each format."""
+def _read_markup(reader: VariantReader, markup: PageMarkup, name: str, shown: ShownPrices) -> list[Variant]:
+    """Returns the variants as the markup has them. A product without a name has none."""
+    if not name:
+        return []
     readings = []
-    for nodes in formats:
+    for nodes in markup.own_nodes_by_format:
         if variants := reader.read(nodes, name=name):
             readings.append(variants)
         if reader.has_seen_damaged:  # the next format may have the same offer without its condition
             break
     if not readings:
         return []
-    return [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
+    return [_complete(variant, readings, markup.image_url) for variant in _choose_reading(readings, shown)]
 
 
 def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:
@@ -224,14 +255,21 @@ def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[V
     Prices that remain in doubt become variants.
     """
     first, *others = readings
-    if len(first) > 1 or (price := first[0].price) is None:
+    variant = first[0]
+    if len(first) > 1 or variant.price is None:
         return first
-    rivals = {each[0].price: each[0] for each in others if len(each) == 1 and each[0].price not in (None, price)}
-    candidates = [first[0], *rivals.values()]
+
+    sole_variants = [reading[0] for reading in others if len(reading) == 1]
+    rivals = {each.price: each for each in sole_variants if each.price not in (None, variant.price)}
+    candidates = [variant, *rivals.values()]
     seen = [each for each in candidates if shown.current(each.price)]
-    if seen and (len(seen) == 1 or "?" in first[0].url):  # other formats have the price of the default variant
-        return [replace(first[0], price=seen[0].price, currency=seen[0].currency, shown_as=seen[0].shown_as)]
-    return first if shown.is_former(price) else seen or candidates
+
+    has_own_link = "?" in variant.url  # then other formats have the price of the default variant
+    if len(seen) == 1 or (seen and has_own_link):
+        return [replace(variant, price=seen[0].price, currency=seen[0].currency, shown_as=seen[0].shown_as)]
+    if shown.is_former(variant.price):
+        return first
+    return seen or candidates
 
 
 def _complete(variant: Variant, readings: list[list[Variant]], image_url: str) -> Variant:
@@ -259,42 +297,26 @@ def _check_signs(variant: Variant, shown: ShownPrices) -> Variant:
 
 
 def _select(variants: list[Variant], url: str) -> Variant | None:
+    """Returns the one variant that the address means, unless it is only an end of a range of prices."""
+    meant = _list_meant_variants(variants, url)
+    if len(meant) == 1 and not meant[0].range_end:
+        return meant[0]
+    return None
+
+
+def _list_meant_variants(variants: list[Variant], url: str) -> list[Variant]:
     if len(variants) == 1:
-        [only] = variants
-        asked, own = split_address(url)[1], split_address(only.url)[1]
-        is_other = any(asked.get(name, value) != value for name, value in own.items())
-        return None if is_other or only.range_end else only
+        return [] if _asks_for_another(url, variants[0]) else variants
+
     named = [each for each in variants if each.url and names_variant(url, each.url)]
+    if with_parameters := [each for each in named if split_address(each.url)[1]]:
+        return with_parameters
     # A link without parameters tells a variant from the others only if they have links too.
-    named = [each for each in named if split_address(each.url)[1]] or (named if all(v.url for v in variants) else [])
-    return named[0] if len(named) == 1 and not named[0].range_end else None
+    return named if all(each.url for each in variants) else []
 
 
-def _destinations(products: list[Node]) -> frozenset[str]:
-    offers = (offer for each in products for offer in nodes_of(each.get("offers")))
-    rates = (rate for each in offers for rate in nodes_of(each.get("shippingdetails")))
-    served = (each for each in rates if term_of(each.get("doesnotship")) != "true")
-    regions = (region for each in served for region in nodes_of(each.get("shippingdestination")))
-    countries = (each for region in regions for each in list_of(region.get("addresscountry")))
-    return frozenset(clean_text(text_of(each, "name")).upper() for each in countries)
-
-
-def _shop_names(documents: list[Node], products: list[Node], tags: dict[str, str], url: str) -> set[str]:
-    nodes = [node for document in documents for node in (document, *nodes_of(document.get("@graph")))]
-    names = [name_of(node) for node in nodes if term_of(node.get("@type")) in _SHOPS]
-    names += [text_of(offer.get("seller"), "name") for each in products for offer in nodes_of(each.get("offers"))]
-    host_parts = (urlsplit(url).hostname or "").split(".")
-    return {*names, clean_text(tags.get("og:site_name", "")), *host_parts[:-1]}
-
-
-def _producer(products: list[Node], stated: str, name: str, shop_names: set[str]) -> str:
-    """Returns the brand, or else the producer that the facts state, unless it is the shop.
-
-    A brand in the product's name is that of its maker.
-    """
-    brands = [clean_text(text_of(node.get(key), "name")) for node in products for key in ("brand", "manufacturer")]
-    for brand in (*brands, stated):
-        words = words_of(brand)
-        if words and (words <= words_of(name) or all(is_producer(brand, shop=shop) for shop in shop_names)):
-            return brand
-    return ""
+def _asks_for_another(url: str, variant: Variant) -> bool:
+    """Returns whether the address contradicts the variant's link, as `?variant=1` does `?variant=2`."""
+    _, asked = split_address(url)
+    _, own = split_address(variant.url)
+    return any(name in asked and asked[name] != value for name, value in own.items())
