@@ -33,40 +33,90 @@ def choose_size(
     """Returns the text for a listing's size, or "" to leave it to the name. Raises SizeInDoubtError.
 
     `chosen` are the options that are sizes or cases. `sizes` and `packs` are the values of facts.
+    The volume and the number of bottles each come from the first that states it: the options, the name, the facts.
     """
+    if not (sizes or packs):  # most rows
+        if not chosen:
+            return ""
+        if len(chosen) == 1 and states_volume(chosen[0]) and not names_one_bottle(chosen[0]):  # “Magnum”
+            return chosen[0]
+
     is_single = any(map(names_one_bottle, chosen))
-    if not (sizes or packs or is_single) and len(chosen) <= 1 and all(map(states_volume, chosen)):  # most rows
-        return "".join(chosen)
-    option, named = try_read_packing(", ".join(chosen)), try_find_packing(name)
-    if chosen and option is None:
-        raise SizeInDoubtError(*chosen)
-    stated = None
-    if option and any(map(states_volume, chosen)):
-        size_ml = option.size_ml
-        if is_single and named and named.size_ml != size_ml == BOTTLE_ML:  # it would yield to the name's magnum
-            raise SizeInDoubtError(*chosen, f"{named.size_ml} ml")
-    elif named and states_volume(name):
-        size_ml = named.size_ml
-        _check_volume(named, sizes)
-    else:
-        stated = _read_volume(sizes, is_variant=is_variant)
-        size_ml = stated.size_ml if stated else BOTTLE_ML
+    in_options = _read_options(chosen)
+    in_name = try_find_packing(name)
+    in_facts = None
 
-    if option and (option.pack > 1 or is_single):
-        count = option.pack
-    elif named and named.pack > 1:
-        count = 1 if chosen else named.pack  # the name's case and an option's size are left to `read_listing`
-    elif stated and stated.pack > 1:
-        count = stated.pack
+    if in_options and any(map(states_volume, chosen)):
+        size_ml = in_options.size_ml
+        if is_single and size_ml == BOTTLE_ML:
+            _check_standard_bottle(in_name, chosen)
+    elif in_name and states_volume(name):
+        size_ml = in_name.size_ml
+        _check_volume(in_name, sizes)
     else:
-        count = _read_count([*sizes, *packs], packs, price_words)
+        in_facts = _read_volume(sizes, is_variant=is_variant)
+        size_ml = in_facts.size_ml if in_facts else BOTTLE_ML
 
-    if not (chosen or stated or count > 1) or (not chosen and named == Packing(count, size_ml)):
+    count = _choose_count(in_options, in_name, in_facts, is_single=is_single)
+    if count is None:
+        count = _read_count(sizes, packs, price_words)
+    packing = Packing(count, size_ml)
+
+    if chosen:
+        return _describe_options(packing, chosen, is_single=is_single)
+    if packing == in_name:  # the name says it all
         return ""
-    as_written = [text for text in (chosen or sizes) if try_read_packing(text) == Packing(count, size_ml)]
-    if as_written and len(chosen) <= 1:
-        return as_written[0]
-    return f"{count} x {size_ml} ml" if count > 1 or is_single else f"{size_ml} ml"
+    if in_facts is None and count == 1:  # the facts add nothing
+        return ""
+    return _describe_facts(packing, sizes)
+
+
+def _read_options(chosen: Sequence[str]) -> Packing | None:
+    """Reads options such as “Magnum” and “Case of 6” together. None without options. Raises SizeInDoubtError."""
+    packing = try_read_packing(", ".join(chosen))
+    if chosen and packing is None:
+        raise SizeInDoubtError(*chosen)
+    return packing
+
+
+def _check_standard_bottle(in_name: Packing | None, chosen: Sequence[str]) -> None:
+    """Raises SizeInDoubtError if the name has another volume: the option “1 x 75 cl” would yield to its magnum."""
+    if in_name and in_name.size_ml != BOTTLE_ML:
+        raise SizeInDoubtError(*chosen, f"{in_name.size_ml} ml")
+
+
+def _choose_count(
+    in_options: Packing | None, in_name: Packing | None, in_facts: Packing | None, *, is_single: bool
+) -> int | None:
+    """Returns the number of bottles from the first that states it, or None."""
+    if in_options and (in_options.pack > 1 or is_single):  # “Case of 6”, “Bottle”
+        return in_options.pack
+    if in_name and in_name.pack > 1:  # “Barolo, case of 6”
+        return 1 if in_options else in_name.pack  # the name's case and an option's size are left to `read_listing`
+    if in_facts and in_facts.pack > 1:  # “Size: 6 x 75 cl”
+        return in_facts.pack
+    return None
+
+
+def _describe_options(packing: Packing, chosen: Sequence[str], *, is_single: bool) -> str:
+    """Returns the only option if it says just this, or else our own words."""
+    if len(chosen) == 1 and try_read_packing(chosen[0]) == packing:
+        return chosen[0]
+    return _format_packing(packing, is_single=is_single)
+
+
+def _describe_facts(packing: Packing, sizes: Sequence[str]) -> str:
+    """Returns the first fact that says just this, or else our own words."""
+    for value in sizes:
+        if try_read_packing(value) == packing:
+            return value
+    return _format_packing(packing, is_single=False)
+
+
+def _format_packing(packing: Packing, *, is_single: bool) -> str:
+    if packing.pack > 1 or is_single:
+        return f"{packing.pack} x {packing.size_ml} ml"
+    return f"{packing.size_ml} ml"
 
 
 def add_volume(name: str, size: str) -> list[str]:
@@ -140,12 +190,13 @@ def _check_volume(named: Packing, sizes: Sequence[str]) -> None:
         raise SizeInDoubtError(f"{named.size_ml} ml", *sizes)
 
 
-def _read_count(values: Sequence[str], packs: Sequence[str], price_words: str) -> int:
+def _read_count(sizes: Sequence[str], packs: Sequence[str], price_words: str) -> int:
     """Returns how many bottles the price is for, or raises SizeInDoubtError.
 
     “Case size: 6” may say how the wine is packed or how it is sold. Only the words beside the price settle that.
     """
-    cases = {value: count for value in values if (count := _count_bottles(value, is_pack=value in packs)) != 1}
+    counts = {value: _count_bottles(value, is_pack=value in packs) for value in (*sizes, *packs)}
+    cases = {value: count for value, count in counts.items() if count != 1}
     if not cases or PER_BOTTLE.search(price_words):
         return 1
     count, *others = set(cases.values())
