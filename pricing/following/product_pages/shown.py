@@ -69,31 +69,80 @@ class ShownPrices:
 
 
 def _read_prices(line: Line, line_number: int, *, above: str, earlier: list[ShownPrice]) -> Iterator[ShownPrice]:
+    """Yields a line's struck amounts, and then its others.
+
+    `above` is the text of the line above, and `earlier` are the last amounts before this line.
+    """
     pieces = [piece for piece in line.pieces if not piece.looks & Looks.MARGIN]
     struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.FORMER])
-    struck_amounts = {amount_of(number) for number, _ in struck}
+    unstruck = _find_amounts([piece for piece in pieces if not piece.looks & Looks.FORMER])
+
     for number, looks in struck:
         yield ShownPrice(amount_of(number), currencies_around(number), AmountKind.FORMER, looks, "", line_number)
 
-    amounts = _find_amounts([piece for piece in pieces if not piece.looks & Looks.FORMER])
-    numbers = [number for number, _ in amounts]
-    totals = deque((price.amount for price in earlier), AMOUNTS_TO_TOTAL)
-    for at, (number, looks) in enumerate(amounts):
-        start = _find_cut(numbers, at - 1) if at else 0
-        end = _find_cut(numbers, at) if at + 1 < len(numbers) else len(number.string)
+    if not unstruck:
+        return
+    in_line = _LineAmounts(
+        numbers=[number for number, _ in unstruck],
+        struck={amount_of(number) for number, _ in struck},
+        above=above,
+    )
+    totals = deque((price.amount for price in earlier), maxlen=AMOUNTS_TO_TOTAL)
+    for at, (number, looks) in enumerate(unstruck):
+        amount = amount_of(number)
+        kind = in_line.read_kind(at, totals=totals)
+        caption = in_line.read_caption(at)
+        yield ShownPrice(amount, currencies_around(number), kind, looks, caption, line_number)
+        totals.append(amount)
+
+
+@dataclass(frozen=True, slots=True)
+class _LineAmounts:
+    """The amounts that share the words of a line. `at` is a position in `numbers`."""
+
+    numbers: list[re.Match[str]]  # without the struck ones
+    struck: set[Decimal]
+    above: str
+
+    def read_kind(self, at: int, *, totals: Collection[Decimal]) -> AmountKind:
+        """Returns what an amount is, by the first rule that fits. It may be an instalment of one of the `totals`."""
+        number = self.numbers[at]
+        amount = amount_of(number)
+        is_first = at == 0
+        previous_end = 0 if is_first else self.numbers[at - 1].end()
+        before = _words_before(number, after=previous_end, length=LABEL_LENGTH)
+
+        # Repeated for screen readers: “<del>€50</del> €50 €40”.
+        if amount in self.struck and amount > amount_of(self.numbers[-1]):
+            return AmountKind.FORMER
+
+        # “Was €50”. In “Was <del>€50</del> €40”, the word is for the struck amount.
+        is_another_struck = self.struck and amount not in self.struck
+        if shop_words.FORMER_PRICE.search(before) and not is_another_struck:
+            return AmountKind.FORMER
+
+        if shop_words.OTHER_AMOUNT.search(before):  # “Save €10”
+            return AmountKind.OTHER
+        if shop_words.OTHER_AMOUNT_AFTER.match(_words_behind(number)):  # “€53.33 / l”
+            return AmountKind.OTHER
+        if _MINUS.fullmatch(number.string, 0, number.start()):  # “-€10”
+            return AmountKind.OTHER
+        if _is_instalment(number, after=previous_end, totals=totals):  # “€40 or 4 x €10”
+            return AmountKind.OTHER
+        if _is_lowest_of_30_days(number, previous_end, above=self.above if is_first else ""):  # “Last 30 days: €45”
+            return AmountKind.OTHER
+        return AmountKind.PRICE
+
+    def read_caption(self, at: int) -> str:
+        """Returns an amount with its share of the line's words, or "" if they are too many."""
+        number = self.numbers[at]
+        is_first = at == 0
+        is_last = at == len(self.numbers) - 1
+        start = 0 if is_first else _find_cut(self.numbers, at - 1)
+        end = len(number.string) if is_last else _find_cut(self.numbers, at)
+
         caption = clean_text(_without_asides(number, start, end)).strip(" ,;|·•-–—/")
-        after = numbers[at - 1].end() if at else 0
-        kind = _read_kind(number, after=after, struck_amounts=struck_amounts)
-        if kind is AmountKind.PRICE and _is_instalment(number, after=after, totals=totals):
-            kind = AmountKind.OTHER
-        totals.append(amount_of(number))
-        if amount_of(number) in struck_amounts and amount_of(numbers[-1]) < amount_of(number):
-            kind = AmountKind.FORMER  # repeated for screen readers
-        elif kind is AmountKind.PRICE and _is_lowest_of_30_days(number, after, above="" if at else above):
-            kind = AmountKind.OTHER
-        if len(caption) > MAX_LINE_LENGTH:
-            caption = ""
-        yield ShownPrice(amount_of(number), currencies_around(number), kind, looks, caption, line_number)
+        return caption if len(caption) <= MAX_LINE_LENGTH else ""
 
 
 def _without_asides(number: re.Match[str], start: int, end: int) -> str:
@@ -107,7 +156,8 @@ def _without_asides(number: re.Match[str], start: int, end: int) -> str:
 def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
     # A line break between pieces keeps “2016” and “154.00” apart, and still lets a number find its sign.
     text = "\n".join(piece.text for piece in pieces)
-    amounts, start = [], 0
+    amounts = []
+    start = 0
     for piece in pieces:
         end = start + len(piece.text)
         for number in NUMBER.finditer(text, start, end):
@@ -122,25 +172,17 @@ def _has_own_sign(number: re.Match[str]) -> bool:
 
     In “from 6 €40.00”, the sign is that of the next number.
     """
-    text, start = number.string, number.start()
+    text = number.string
+    start = number.start()
     if _SIGN_OF_NEXT.match(text, number.end()):
         return _SIGN_AT_END.search(text, max(start - LABEL_LENGTH, 0), start) is not None
     return bool(currencies_around(number))
 
 
-def _read_kind(number: re.Match[str], *, after: int, struck_amounts: set[Decimal]) -> AmountKind:
-    """Returns whether a number is a price, a former price or another amount, by the words around it.
-
-    `after` is where the amount before it ends. Beside a struck amount, a word such as “was” is for that one.
-    """
-    text = number.string
-    before = fold(" ".join(text[max(after, number.start() - LABEL_LENGTH) : number.start()].split()))
-    behind = _words_behind(number)
-    if shop_words.FORMER_PRICE.search(before) and (not struck_amounts or amount_of(number) in struck_amounts):
-        return AmountKind.FORMER
-    if shop_words.OTHER_AMOUNT.search(before) or shop_words.OTHER_AMOUNT_AFTER.match(behind):
-        return AmountKind.OTHER
-    return AmountKind.OTHER if _MINUS.fullmatch(text, 0, number.start()) else AmountKind.PRICE
+def _words_before(number: re.Match[str], *, after: int, length: int) -> str:
+    """Returns the words in the `length` characters before a number, from the position `after` at the earliest."""
+    start = max(after, number.start() - length)
+    return fold(" ".join(number.string[start : number.start()].split()))
 
 
 def _words_behind(number: re.Match[str]) -> str:
@@ -150,8 +192,7 @@ def _words_behind(number: re.Match[str]) -> str:
 
 
 def _is_instalment(number: re.Match[str], *, after: int, totals: Collection[Decimal]) -> bool:
-    words = number.string[max(after, number.start() - MAX_LINE_LENGTH) : number.start()]
-    before = fold(" ".join(words.split())).replace("×", "x")
+    before = _words_before(number, after=after, length=MAX_LINE_LENGTH).replace("×", "x")
     return is_instalment(amount_of(number), before=before, behind=_words_behind(number), totals=totals)
 
 
@@ -164,15 +205,25 @@ def _is_lowest_of_30_days(number: re.Match[str], start: int, *, above: str) -> b
 
 def _find_cut(numbers: list[re.Match[str]], at: int) -> int:
     """Returns where the words of an amount end, and those of the next one in its line begin."""
-    text, start, end = numbers[at].string, numbers[at].end(), numbers[at + 1].start()
-    if separators := list(_NEXT_PART.finditer(text, start, end)):
+    text = numbers[at].string
+    start = numbers[at].end()
+    end = numbers[at + 1].start()
+
+    if separators := list(_NEXT_PART.finditer(text, start, end)):  # “€40 a bottle | €220 a case”
         return separators[-1].start()
-    if now := _ONLY_NOW.fullmatch(text, start, end):
+    if now := _ONLY_NOW.fullmatch(text, start, end):  # “€50 now €40”
         return now.start(1)
+
+    # Each amount keeps its sign. The line's last amount shows on which side the shop puts signs and words.
     last_sign = _SIGN_AT_START.match(text, numbers[-1].end())
     if last_sign and (sign := _SIGN_AT_START.match(text, start)):
         start = sign.end()
     elif sign := _SIGN_AT_END.search(text, start, end):
         end = sign.start()
-    are_words_behind = text[(last_sign or numbers[-1]).end() :].strip()
-    return end if are_words_behind or _is_instalment(numbers[at + 1], after=start, totals=()) else start
+
+    last_end = (last_sign or numbers[-1]).end()
+    if text[last_end:].strip():  # “€40 a bottle €220 a case”
+        return end
+    if _is_instalment(numbers[at + 1], after=start, totals=()):  # “€40 a bottle 4 payments of €10”
+        return end
+    return start  # “Bottle €40 Case €220”
