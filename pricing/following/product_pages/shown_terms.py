@@ -128,26 +128,52 @@ def _find_packing(variant: Variant, own: ShownPrice, area: ProductArea) -> tuple
     named = read_listing(variant.name).packing
     if named and named.pack > 1:
         return 1, ""
+
     notes = [note for note in area.notes(own) if not shop_words.ANOTHER_OFFER.search(fold(note))]
-    packings = {packing: note for note in notes if (packing := _read_packing(note))}
-    packings = {packing: note for packing, note in packings.items() if not _may_be_stock(note, packing, own, area)}
+    packings = _read_packings(notes, own, area)
     cases = {packing.pack: note for packing, note in packings.items() if packing.pack > 1}
+
     for count, note in cases.items():
-        if shop_words.SOLD_BY.search(fold(note)):
+        if shop_words.SOLD_BY.search(fold(note)):  # “Sold in cases of 6”
             return count, ""
-    if not PER_BOTTLE.search(own.caption):
-        if count := count_by_bottle_price(own, area):
-            return count, cases.get(count, "")
-        for count, note in cases.items():
-            if not _shows_case_price(own, count, area):
-                return count, "" if _is_loose_count(note) else note
-        for note in notes:
-            if shop_words.PER_CASE.search(fold(note)) and not cases:
-                return 1, note
+
+    if case := _find_priced_case(own, area, notes, cases):
+        return case
+
     if len(packings) == 1 and not (named or cases):
         [(packing, note)] = packings.items()
-        return 1, note if packing.size_ml != BOTTLE_ML else ""
+        if packing.size_ml != BOTTLE_ML:  # “Magnum”
+            return 1, note
     return 1, ""
+
+
+def _read_packings(notes: list[str], own: ShownPrice, area: ProductArea) -> dict[Packing, str]:
+    """Returns each size or case with the last line that names it, unless that may count the bottles in stock."""
+    packings = {packing: note for note in notes if (packing := _read_packing(note))}
+    return {packing: note for packing, note in packings.items() if not _may_be_stock(note, packing, own, area)}
+
+
+def _find_priced_case(
+    own: ShownPrice, area: ProductArea, notes: list[str], cases: dict[int, str]
+) -> tuple[int, str] | None:
+    """Returns the count and the line of a case that the price may be for. `cases` has the notes by their counts."""
+    if PER_BOTTLE.search(own.caption):  # “€40 per bottle”
+        return None
+    if count := count_by_bottle_price(own, area):  # “€240” beside “€40 per bottle”
+        return count, cases.get(count, "")
+
+    for count, note in cases.items():
+        if _shows_case_price(own, count, area):  # “€40” beside “Case of 6” and “€220”
+            continue
+        if _is_loose_count(note):  # “Mix any 6 bottles”
+            return count, ""
+        return count, note  # “Case of 6”
+
+    if not cases:
+        for note in notes:
+            if shop_words.PER_CASE.search(fold(note)):  # “Price per case”
+                return 1, note
+    return None
 
 
 def _may_be_stock(note: str, packing: Packing, own: ShownPrice, area: ProductArea) -> bool:
