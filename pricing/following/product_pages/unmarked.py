@@ -96,25 +96,41 @@ def find_refusal(
 ) -> str:
     """Returns why none of the amounts can be watched, or ""."""
     has_id = any(amount.place.has_id for amount in amounts)
-    has_product = product.is_marked_up or has_id
-    has_own_name = words_of(product.name) not in map(words_of, shop_names)
+    is_named_after_shop = words_of(product.name) in map(words_of, shop_names)
+
+    # Only a price's ID rules out a list: some shops mark up a category as a product.
+    if not has_id and _shows_list(shown, area, has_amounts=bool(amounts), is_named_after_shop=is_named_after_shop):
+        return labels.SEVERAL_PRODUCTS
+    if any(amount.place.role == "price" for amount in amounts):
+        return ""
+    if amounts:  # “From €40”
+        return labels.ONLY_RANGE
+    return _explain_no_amounts(product, shown, area, other_products)
+
+
+def _shows_list(shown: ShownPrices, area: ProductArea, *, has_amounts: bool, is_named_after_shop: bool) -> bool:
     heading = min(area.lines, default=0)
-    has_cards = is_list(shown, heading=heading, may_have_own_price=bool(amounts) and has_own_name)
-    if not (has_cards or has_own_name):  # the shop's name may stand below the list too
-        has_cards = is_list(shown, heading=0, may_have_own_price=False)
-    if has_cards and not has_id:  # some shops mark up a category as a product
+    if is_named_after_shop:  # the shop's name may stand below the list too
+        return any(is_list(shown, heading=start, may_have_own_price=False) for start in (heading, 0))
+    return is_list(shown, heading=heading, may_have_own_price=has_amounts)
+
+
+def _explain_no_amounts(
+    product: PageProduct, shown: ShownPrices, area: ProductArea, other_products: Collection[str]
+) -> str:
+    if len(other_products) > 1 and not product.is_marked_up:
         return labels.SEVERAL_PRODUCTS
-    if len(other_products) > 1 and not (has_product or amounts):
-        return labels.SEVERAL_PRODUCTS
-    if amounts:
-        return "" if any(amount.place.role == "price" for amount in amounts) else labels.ONLY_RANGE
     if says_sold_out(shown, area):
         return labels.SOLD_OUT_WITHOUT_PRICE
-    if any(price.kind is AmountKind.FORMER and price.currencies for price in area.amounts):
+    if any(price.kind is AmountKind.FORMER and price.currencies for price in area.amounts):  # “Was €50”
         return labels.ONLY_LIST_PRICE
-    if not (has_product or area.lines) and any(price.currencies for price in shown.all):
+    if product.is_marked_up:
+        return labels.NO_PRICE
+    if not area.lines and any(price.currencies for price in shown.all):  # prices, but no heading
         return labels.NO_PRODUCT_NAME
-    return labels.NO_PRODUCT if not has_product and _has_only_links(area) else labels.NO_PRICE
+    if _has_only_links(area):
+        return labels.NO_PRODUCT
+    return labels.NO_PRICE
 
 
 def _has_only_links(area: ProductArea) -> bool:
