@@ -108,21 +108,18 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
     before = _follow_names(product, by_name, before)
     before = _follow_rewording(product, by_name, before)
     known = {each.name: each for each in before}
+
     listings: dict[str, PageListing] = {}
     for name, variants in by_name.items():
         old = known.get(name)
         is_clear = _has_clear_size(name, product.name, by_name, known)
-        doubt = labels.PRICE_UNCLEAR if any(variant.in_stock for variant in variants) else ""
         if old and all(variant.is_price_unread for variant in variants):
             listings[name] = replace(old, is_current=False, doubt=labels.VARIANT_PRICE_UNREAD)
-        elif chosen := _choose(name, product, variants, old) if is_clear else None:
+        elif is_clear and (chosen := _choose(name, product, variants, old)):
             listings[name] = _listing(name, chosen, product, url, old)
-        elif old is None:
-            listings[name] = PageListing(name, identity=NEVER_CLEAR, doubt=doubt)
-        else:  # If its codes have not settled the doubt, several sizes may share them.
-            keys = [read_codes(variant, product).key for variant in variants]
-            is_shared = not old.identity or old.identity in keys
-            listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity, doubt=doubt)
+        else:
+            listings[name] = _listing_in_doubt(name, variants, product, old)
+
     # A variant without a price has no caption either, which may have given it another name.
     has_unread = any(variant.is_price_unread for variant in product.variants)
     missing = [listing for listing in before if listing.name not in listings]
@@ -190,26 +187,55 @@ def _follow_names(
     product: PageProduct, by_name: dict[str, list[Variant]], before: Sequence[PageListing]
 ) -> list[PageListing]:
     """Renames the listings whose variants differ from them only in their attributes, so that they keep their IDs."""
-    plain = {variant: replace(variant, name=variant.own_name) for variant in product.variants}
-    first_listings = [_rename(listing, listing.key) for listing in before]
-    by_plain_name = _group(replace(product, variants=tuple(plain.values())), first_listings)
-    taken = {name for listing in before for name in (listing.name, listing.key)}
+    with_attributes = _find_names_with_attributes(product, by_name, before)
     has_combinations = any(chosen_options(variant.url) for variant in product.variants)
+    taken = {listing.name for listing in before} | {listing.key for listing in before}
+
     renamed = []
     for listing in before:
-        name = listing.key if listing.key in by_name else listing.name
-        if name not in by_name and has_combinations and options_in(listing.url):
+        if listing.key in by_name:  # the page has its first name, still or again
+            name = listing.key
+        elif listing.name in by_name:
+            name = listing.name
+        elif has_combinations and options_in(listing.url):  # its link ends in “#/2-size-magnum”
             heirs = [each for each in by_name if each not in taken and _is_heir(by_name[each], listing, product)]
-            name = min(heirs, default=name)
-            taken.add(name)
-        elif name not in by_name and ATTRIBUTES not in listing.key:
-            own = by_plain_name.get(listing.key, [])
-            heirs = [each for each, variants in by_name.items() if each not in taken and plain[variants[0]] in own]
-            size = read_listing(listing.name).packing or BOTTLE
-            name = min(heirs, key=lambda heir: (read_listing(heir).packing or BOTTLE) != size, default=name)
-            taken.add(name)
+            name = min(heirs, default=listing.name)
+        elif ATTRIBUTES not in listing.key:  # “Barolo” has become “Barolo 2016”, by the page's facts
+            heirs = [each for each in with_attributes.get(listing.key, []) if each not in taken]
+            name = _prefer_same_size(heirs, listing) if heirs else listing.name
+        else:
+            name = listing.name
+        taken.add(name)
         renamed.append(_rename(listing, name))
     return renamed
+
+
+def _find_names_with_attributes(
+    product: PageProduct, by_name: dict[str, list[Variant]], before: Sequence[PageListing]
+) -> dict[str, list[str]]:
+    """Returns the page's present names, by the names that a reading without attributes would give them."""
+    plain = {variant: replace(variant, name=variant.own_name) for variant in product.variants}
+    plain_product = replace(product, variants=tuple(plain.values()))
+    first_listings = [_rename(listing, listing.key) for listing in before]
+
+    plain_names: dict[Variant, str] = {}
+    for plain_name, variants in _group(plain_product, first_listings).items():
+        plain_names |= dict.fromkeys(variants, plain_name)
+
+    present_names = defaultdict(list)
+    for name, variants in by_name.items():
+        plain_variant = plain[variants[0]]
+        present_names[plain_names[plain_variant]].append(name)
+    return present_names
+
+
+def _prefer_same_size(names: list[str], listing: PageListing) -> str:
+    """Returns the first name with the listing's size, or else the first."""
+    size = read_listing(listing.name).packing or BOTTLE
+    for name in names:
+        if (read_listing(name).packing or BOTTLE) == size:
+            return name
+    return names[0]
 
 
 def _is_heir(variants: list[Variant], listing: PageListing, product: PageProduct) -> bool:
@@ -315,16 +341,24 @@ def _has_clear_size(name: str, product_name: str, names: Iterable[str], known: I
 
 def _choose(name: str, product: PageProduct, variants: list[Variant], old: PageListing | None) -> Variant | None:
     """Returns the variant that a name stands for, or None if that is in doubt."""
-    packing = read_listing(name).packing
     if not all(map(is_price_clear, variants)):
         return None
     if len({each.price for each in variants}) == 1:
         only = max(variants, key=lambda each: each.in_stock)
-        if packing or old is None or old.identity == read_codes(only, product).key or "" != old.price == _price(only):
-            return only
-        if old.identity is None and old.price and only.price and are_near(Decimal(old.price), only.price):
+        if old is None or read_listing(name).packing or _is_same_variant(old, only, product):
             return only
     return find_by_key(old.identity, product, variants) if old and old.identity else None
+
+
+def _is_same_variant(old: PageListing, variant: Variant, product: PageProduct) -> bool:
+    """Returns whether it has the listing's codes or price. For a listing without an identity, a near price will do."""
+    if old.identity == read_codes(variant, product).key:
+        return True
+    if not (old.price and variant.price):
+        return False
+    if old.price == _price(variant):
+        return True
+    return old.identity is None and are_near(Decimal(old.price), variant.price)
 
 
 def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: PageListing | None) -> PageListing:
@@ -346,6 +380,18 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         first_name=old.first_name if old else "",
         doubt=labels.VARIANT_PRICE_UNREAD if variant.is_price_unread else "",
     )
+
+
+def _listing_in_doubt(name: str, variants: list[Variant], product: PageProduct, old: PageListing | None) -> PageListing:
+    """Returns the listing for a name whose size or price we cannot tell."""
+    doubt = labels.PRICE_UNCLEAR if any(variant.in_stock for variant in variants) else ""
+    if old is None:
+        return PageListing(name, identity=NEVER_CLEAR, doubt=doubt)
+
+    # If its codes have not settled the doubt, several sizes may share them.
+    keys = [read_codes(variant, product).key for variant in variants]
+    is_shared = not old.identity or old.identity in keys
+    return replace(old, is_current=False, identity=None if is_shared else old.identity, doubt=doubt)
 
 
 def _price(variant: Variant) -> str:
