@@ -42,30 +42,60 @@ class PriceLimit:
         return f"from {low}" if low else f"up to {high}"
 
 
+@dataclass(frozen=True, slots=True)
+class _Bounds:
+    """What one phrase says about the price. `signs` are its currencies, as written."""
+
+    low: Decimal | None
+    high: Decimal | None
+    signs: list[str]
+
+
 def find_price_limit(search: str, own_currency: str = PRICE_CURRENCY) -> tuple[PriceLimit | None, str]:
     """Returns the limit, or None, and the rest of the search. `own_currency` is the reader's."""
     rest = " ".join(search.lower().split())
-    low = high = None
+    low = None
+    high = None
     signs: list[str] = []
     for phrase in list(_limit_pattern(own_currency).finditer(rest)):
-        written = (phrase["low"] or phrase["only_low"], phrase["high"] or phrase["only_high"])
-        own_signs = [sign for text in written if text and (parts := split_amount(text)) for sign in parts.signs]
-        is_bare_range = phrase["low"] and not phrase["between"]
-        if not own_signs and (is_bare_range or any(_YEAR.fullmatch(text or "") for text in written)):
-            continue  # “2015-2016”, “Down Under 2019”
-        try:
-            lowest, highest = (read_amount(text) if text else None for text in written)
-        except ValueError:
-            continue
-        if lowest and highest and lowest > highest:
-            continue  # “Bin 389 - $60”
-        low, high = lowest or low, highest or high
-        signs = own_signs or signs
-        rest = rest.replace(phrase[0], " ", 1)
+        if bounds := _read_bounds(phrase):  # phrases add up: “over €20 under €40”
+            low = bounds.low or low
+            high = bounds.high or high
+            signs = bounds.signs or signs
+            rest = rest.replace(phrase[0], " ", 1)
+
     if not (low or high):
         return None, search
     currency = _choose_currency(signs, own_currency)
     return PriceLimit(low, high, currency, unclear_sign="" if currency else signs[0]), rest.strip()
+
+
+def _read_bounds(phrase: re.Match[str]) -> _Bounds | None:
+    """Returns the prices in a phrase, or None if its numbers are something else."""
+    low_text = phrase["low"] or phrase["only_low"] or ""
+    high_text = phrase["high"] or phrase["only_high"] or ""
+    signs = _read_signs(low_text) + _read_signs(high_text)
+
+    if not signs:
+        if phrase["low"] and not phrase["between"]:  # “2015-2016”
+            return None
+        if _YEAR.fullmatch(low_text) or _YEAR.fullmatch(high_text):  # “Down Under 2019”
+            return None
+
+    try:
+        low = read_amount(low_text) if low_text else None
+        high = read_amount(high_text) if high_text else None
+    except ValueError:
+        return None
+    if low and high and low > high:  # “Bin 389 - $60”
+        return None
+    return _Bounds(low, high, signs)
+
+
+def _read_signs(text: str) -> list[str]:
+    if text and (parts := split_amount(text)):
+        return list(parts.signs)
+    return []
 
 
 def _choose_currency(signs: list[str], own_currency: str) -> str:
