@@ -242,17 +242,17 @@ class DeadLetterAdmin(QueueAdmin):
         self.check_view_permission(request)
         if action not in _allowed_actions(request):
             raise PermissionDenied
+
         try:
             selection = _parse_selection(request)
         except ValueError as error:
             messages.error(request, str(error))
             return redirect("admin:jobs_deadletter_changelist")
+
         now = database.now()
         continued = Redrive.objects.filter(pk=selection.redrive).first() if selection.redrive else None
-        previous = request.session.get(SESSION_KEY) if selection.after else None
-        if continued and not selection.after:
-            previous = {"rate_per_second": continued.rate_per_second, "stop_share": continued.stop_share}
-        form = DecisionForm(action, request.POST if "confirm" in request.POST else None, previous=previous)
+        submitted = request.POST if "confirm" in request.POST else None
+        form = DecisionForm(action, submitted, previous=_find_previous_input(request, selection, continued))
         if form.is_valid():
             try:
                 result = action.run(selection=selection, by=str(request.user.pk), now=now, **form.cleaned_data)
@@ -260,13 +260,32 @@ class DeadLetterAdmin(QueueAdmin):
                 form.add_refusal(error)
             else:
                 return _show_result(request, action, result, form)
-        preview = dry_run.check_selection(selection, kind=action.redrives, now=now) if action.redrives else None
-        if preview and not preview.old:
-            form.fields.pop("told", None)
-        helpful = []
-        if action.redrives and preview and preview.total and not preview.sendable:
-            helpful = services.alternatives(selection, kind=action.redrives)
-        count, limit = services.count_dead_letters(action, selection), settings.DEAD_LETTER_BATCH
+
+        return self._ask_for_confirmation(request, action, selection, form, continued=continued, now=now)
+
+    def _ask_for_confirmation(
+        self,
+        request: HttpRequest,
+        action: Action,
+        selection: Selection,
+        form: DecisionForm,
+        *,
+        continued: Redrive | None,
+        now: datetime,
+    ) -> HttpResponse:
+        """Shows the form, and what the action would change. If a redrive can send nothing, offers other actions."""
+        preview = None
+        alternatives = []
+        if action.redrives:
+            preview = dry_run.check_selection(selection, kind=action.redrives, now=now)
+            if not preview.old:  # no message can be processed a second time, so nobody has to agree
+                form.fields.pop("told", None)
+            if preview.total and not preview.sendable:
+                alternatives = services.alternatives(selection, kind=action.redrives)
+
+        count = services.count_dead_letters(action, selection)
+        changed_count = preview.sendable if preview else count
+        limit = settings.DEAD_LETTER_BATCH
         return self.render(
             request,
             "decide",
@@ -276,11 +295,11 @@ class DeadLetterAdmin(QueueAdmin):
             selection=selection,
             preview=preview,
             continued=continued if action.redrives else None,
-            helpful=[each for each in helpful if each in _allowed_actions(request)],
-            can_pass=not helpful,
+            helpful=[each for each in alternatives if each in _allowed_actions(request)],
+            can_pass=not alternatives,
             count=count,
             formatted_count=f"{count:,}",
-            changed_count=f"{preview.sendable if preview else count:,}",
+            changed_count=f"{changed_count:,}",
             batch_size=f"{limit:,}" if count > limit else "",
             filters=selection.as_query().items(),
             query=urlencode(selection.as_query()),
@@ -318,11 +337,28 @@ def _find(model: Any, object_id: str) -> Any:
 def _parse_selection(request: HttpRequest) -> Selection:
     """Reads the checked rows or the filters. Excludes later dead letters, so that the count shown stays true."""
     ticked = request.POST.getlist("letter")
-    query = {"ids": ",".join(ticked)} if ticked else (request.POST if request.method == "POST" else request.GET).dict()
+    if ticked:
+        query: dict[str, Any] = {"ids": ",".join(ticked)}
+    elif request.method == "POST":
+        query = request.POST.dict()
+    else:
+        query = request.GET.dict()
+
     selection = Selection.from_query({"up_to": str(store.last_id() or 1), **query})
     if selection.is_everything:
         raise ValueError("Select dead letters, or use a filter.")
     return selection
+
+
+def _find_previous_input(
+    request: HttpRequest, selection: Selection, continued: Redrive | None
+) -> dict[str, Any] | None:
+    """Returns the values with which the form is prefilled."""
+    if selection.after:  # the next batch of a large decision
+        return request.session.get(SESSION_KEY)
+    if continued:  # the rest of a stopped redrive
+        return {"rate_per_second": continued.rate_per_second, "stop_share": continued.stop_share}
+    return None
 
 
 def _show_result(request: HttpRequest, action: Action, result: ActionResult, form: DecisionForm) -> HttpResponse:
