@@ -29,7 +29,7 @@ from pricing.history.price_drops import StoredDrops, WinePriceDrop, biggest_drop
 from pricing.models import IN_CATALOGUE, AnyOffer, Wine
 from pricing.pictures.selectors import find_pictures
 from pricing.search.my_producers import MyProducers, load_producers
-from pricing.search.news import list_news, list_producers_news
+from pricing.search.news import News, list_news, list_producers_news
 from pricing.search.query import Query, find
 from pricing.selectors import ListedWine, list_wines
 from winecellar.cellars.bottles.bottle_list import HeldBottles
@@ -76,42 +76,95 @@ class Home:
     def has_only_alerts_without_price(self) -> bool:
         return self.alert_kinds == {Alert.Kind.ANY}
 
+    @property
+    def has_bottles(self) -> bool:
+        return bool(self.worth and self.worth.bottles)
+
+    @property
+    def met_wine_ids(self) -> list[str]:
+        return [card.wine.pk for card in self.met_alerts if card.wine]
+
+
+@dataclass(frozen=True, slots=True)
+class _Interests:
+    """The wines and producers whose news a reader sees first. A visitor has none."""
+
+    wine_ids: list[str]
+    producers: MyProducers
+    absent_since: datetime | None  # only after more than a week
+
+
+@dataclass(frozen=True, slots=True)
+class _HomeNews:
+    """The price drops and new wines that were chosen for a reader."""
+
+    drops: list[HomeDrop]
+    new_wines: list[ListedWine]
+    wines: list[Wine]  # of both lists
+    of_my_producers: set[str]  # the IDs of wines
+
 
 @require_safe
 def home(request: HttpRequest) -> HttpResponse:
+    """Shows the reader's alerts and cellar, price drops and new wines. The catalogue fills a page that has little."""
     now = timezone.now()
-    news = list_news(limit=CANDIDATES, now=now)
-    own, since, my_wine_ids = None, None, []
-    producers = MyProducers([])
+    candidates = list_news(limit=CANDIDATES, now=now)
+
     if request.user.is_authenticated:
         assert request.user.pk is not None
         own = read_home(request.user.pk, now=now)
-        since = _start_of_long_absence(last_visit(request, now), now)
-        my_wine_ids = _list_my_wine_ids(request.user.pk)
-        if news.new or news.reduced:
-            producers = load_producers([request.user.pk])
-    my_news = list_producers_news(producers, limit=CANDIDATES, now=now)
-    drops = list_drops(my_wine_ids, my_news.reduced, news.reduced, since=since or now - WEEK, now=now)
-    new_wines = _list_new_wines([*my_news.new, *news.new], now=now)
-    shown = [*(row.wine for row in drops), *(row.wine for row in new_wines)]
-    of_my_producers = [wine.pk for wine in shown if producers.find_people(wine.name, wine.producer, wine.family_id)]
-    has_bottles = bool(own and own.worth and own.worth.bottles)
-    is_full = has_bottles or len(shown) >= DROPS_SHOWN
-    wines = [] if is_full else _list_first_wines(besides=shown, now=now)
-    met_ids = [card.wine.pk for card in own.met_alerts if card.wine] if own else []
+        interests = _load_interests(request.user.pk, candidates, last_visit_at=last_visit(request, now), now=now)
+    else:
+        own = None
+        interests = _Interests(wine_ids=[], producers=MyProducers([]), absent_since=None)
+
+    news = _choose_news(candidates, interests, now=now)
+    is_full = (own and own.has_bottles) or len(news.wines) >= DROPS_SHOWN
+    first_wines = [] if is_full else _list_first_wines(besides=news.wines, now=now)
+
+    met_ids = own.met_wine_ids if own else []
+    news_ids = [wine.pk for wine in news.wines]
+    first_ids = [row.wine.pk for row in first_wines]
+    pictures = find_pictures([*met_ids, *news_ids, *first_ids])
+
     context = {
         "home": own,
-        "drops": drops,
-        "since": since,
-        "has_reduced_wines": bool(news.reduced),
-        "new_wines": new_wines,
-        "of_my_producers": {*of_my_producers, *my_news.new, *my_news.reduced},
-        "wines": wines,
-        "pictures": find_pictures([*met_ids, *(wine.pk for wine in shown), *(row.wine.pk for row in wines)]),
+        "drops": news.drops,
+        "since": interests.absent_since,
+        "has_reduced_wines": bool(candidates.reduced),
+        "new_wines": news.new_wines,
+        "of_my_producers": news.of_my_producers,
+        "wines": first_wines,
+        "pictures": pictures,
         "needs_first_shop": request.user.is_superuser and not AnyOffer.objects.exists(),
         "do_merchants_send_prices": has_merchant_with_credentials(now),
     }
     return render(request, "home.html", context)
+
+
+def _load_interests(user_id: int, candidates: News, *, last_visit_at: datetime | None, now: datetime) -> _Interests:
+    """Loads a user's wines, and their producers if the site has any news."""
+    has_news = candidates.new or candidates.reduced
+    return _Interests(
+        wine_ids=_list_my_wine_ids(user_id),
+        producers=load_producers([user_id]) if has_news else MyProducers([]),
+        absent_since=_start_of_long_absence(last_visit_at, now),
+    )
+
+
+def _choose_news(candidates: News, interests: _Interests, *, now: datetime) -> _HomeNews:
+    """Returns the news of the reader's wines and producers, followed by the `candidates` of the whole site."""
+    my_news = list_producers_news(interests.producers, limit=CANDIDATES, now=now)
+    since = interests.absent_since or now - WEEK
+    drops = list_drops(interests.wine_ids, my_news.reduced, candidates.reduced, since=since, now=now)
+    new_wines = _list_new_wines([*my_news.new, *candidates.new], now=now)
+    wines = [row.wine for row in drops] + [row.wine for row in new_wines]
+
+    of_my_producers = {*my_news.new, *my_news.reduced}
+    for wine in wines:
+        if interests.producers.find_people(wine.name, wine.producer, wine.family_id):
+            of_my_producers.add(wine.pk)
+    return _HomeNews(drops, new_wines, wines, of_my_producers)
 
 
 def last_visit(request: HttpRequest, now: datetime) -> datetime | None:
