@@ -1,6 +1,7 @@
 """Finds a page's own product and its variants, from schema.org markup or Open Graph. No database, no network.
 
-Call `reader.read_product`. The types are in product.py, and details.py reads a variant as a listing.
+Call `reader.read_product`. page_markup.py collects what the markup says. The types are in product.py, and details.py
+reads a variant as a listing.
 
 What visitors see checks the markup: lines.py and shown.py find the amounts, product_area.py those of the product, and
 shown_price.py, shown_terms.py and shown_stock.py correct the variants. marked_up.py, conditions.py, reductions.py and
