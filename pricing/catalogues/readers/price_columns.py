@@ -11,7 +11,7 @@ from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.money.currency_marks import currencies_of
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, most
-from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
+from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, find_pack, read_name
 from pricing.tables.kinds import is_amount
 from pricing.tables.sheets import Sheet
 
@@ -99,13 +99,24 @@ def _choose_kind(price: Column, per_in_title: str, *, has_case_price: bool) -> C
 
 
 def _find_case_price(price: Column, cases: list[Column]) -> Column | None:
-    """Returns the case price with the currency and terms of the price, if there is exactly one."""
+    """Returns the case price with the currency and terms of the price, if there is exactly one.
+
+    The price may be for a case too, as with “Case of 6” and “Case of 12”. Both then have the same kind, and the first
+    column of a kind is read.
+    """
     fitting = [each for each in cases if each != price and _have_same_terms(each, price)]
     if len(fitting) != 1:
         return None
+
     case = fitting[0]
-    would_replace_price = price.per == PER_CASE and case.place < price.place  # the first column of a kind is read
-    return None if would_replace_price else case
+    is_for_same_case = price.per == PER_CASE and _read_pack(case) == _read_pack(price)
+    if is_for_same_case and case.place < price.place:  # “Member case price” must not replace “Case price”
+        return None
+    return case
+
+
+def _read_pack(column: Column) -> str:
+    return find_pack(read_name(column.name).whole)
 
 
 def _have_same_terms(one: Column, other: Column) -> bool:

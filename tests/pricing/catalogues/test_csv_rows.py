@@ -149,9 +149,11 @@ def test_two_possible_price_columns_are_refused():
         ("Member case price,Case price", "900"),
         ("Case price,Member case price", "600"),
         ("Case of 6,Case of 12", "600"),
+        ("Case of 6,Price per case of 12", "600"),
+        ("Case of 6,Case price", "600"),
     ],
 )
-def test_the_likelier_of_two_case_prices_is_read_or_else_the_first(header, price):
+def test_the_likelier_of_two_prices_for_one_case_is_read_or_else_the_first(header, price):
     [row] = whole(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600,900\n")
     assert row.price == price
 
