@@ -94,7 +94,10 @@ def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: 
 
 
 def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress: Progress = lambda _: None) -> bool:
-    """Does the next step of an import and updates `file`. Returns whether there are more steps."""
+    """Does the next step of an import and updates `file`. Returns whether there are more steps.
+
+    An import stages its rows, applies them, finds the absent listings, processes these, and indexes the unread ones.
+    """
     if file.status == Status.READING:
         with gc_disabled():
             _stage_rows(file, prefetcher, progress)
@@ -109,9 +112,11 @@ def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress
         _find_absent(file)
     elif file.absent_done < file.absent:
         _process_absent(file, now)
-    elif _index_unread(file, now) < unread_index.LISTINGS_AT_ONCE:
-        _finish(file, now)
-        return False
+    else:
+        indexed = _index_unread(file, now)
+        if indexed < unread_index.LISTINGS_AT_ONCE:  # they were the last
+            _finish(file, now)
+            return False
     return True
 
 

@@ -53,18 +53,18 @@ def record_rows(
     file: CatalogueFile, chunk: Sequence[ChangedRow], interpreter: RowInterpreter, problems: Problems, now: datetime
 ) -> Counter[str]:
     """Records the rows' prices, and adds to `problems`. Returns how many rows each of the file's counts gains."""
-    # 1. Turn the cells into prices.
+    # Turn the cells into prices.
     rows = _load_rows(file, chunk)
     prices, unreadable = _interpret_rows(file, rows, interpreter)
 
-    # 2. For the products of a shop system, weigh them against what its webhooks and its list have told us.
+    # For the products of a shop system, weigh them against what its webhooks and its list have told us.
     listings = shop_products.find_for_file(file.merchant, prices, now=now)
     prices = _keep_sold_out(file, prices, listings, rows)
     current = list_waits.drop_outdated(file, prices)
     settled = shown_prices.settle(file.merchant, current, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
     rejected = unreadable + _reject_doubted(settled, rows)
 
-    # 3. Record the prices that we are sure of.
+    # Record the prices that we are sure of.
     results = recording.record_prices(
         merchant=file.merchant,
         prices=settled.prices,
@@ -76,7 +76,7 @@ def record_rows(
     )
     list_waits.end_answered(file, settled.prices, listings)
 
-    # 4. Report the other rows.
+    # Report the other rows.
     _report_rejected(file, rejected, rows, problems)
     _report_unreadable_wines(unreadable, rows, problems)
     _report_unmatched(file, _find_unmatched(settled.prices, results), rows, problems)

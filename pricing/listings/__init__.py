@@ -4,12 +4,12 @@ Begin with `recording.py`, which takes a batch of listings through steps 3 to 5.
 WooCommerce need steps 1, 2 and 6, which `following/webhooks/updates.py` and `catalogues/row_recorder.py` add.
 
 1. `shop_products.py` finds a product's one listing, whichever way it comes. `joining.py` joins its copies.
-2. `shown_prices.py` replaces an entered price by the one that visitors see, or doubts it.
+2. `shown_prices.py` replaces a price as entered in WooCommerce by the one that visitors see, or doubts it.
 3. `years.py` settles the vintage, and `state.py` updates the listing.
 4. `identify.py` finds its wine among `known_wines.py` and the shop's own `shop_listings.py`, or plans a new one.
    `wine_store.py` stores that.
 5. `results.py` decides whether the price is recorded. `wine_offers.py` makes one offer of a wine's listings.
 6. `list_waits.py` waits for a followed shop's list to show what a webhook has changed, with `early_readings.py`.
 
-`removal.py` ends the listings that a list lacks, and `services.py` has what operators do with a listing.
+`removal.py` ends the listings that have gone from a list. `services.py` has what operators and upgrades do with one.
 """

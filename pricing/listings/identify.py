@@ -19,7 +19,7 @@ from pricing.listings import state, wine_store
 from pricing.listings.known_producers import is_by_known_producer
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.same_rows import Alias, AliasSource, ListedRow, RowName
-from pricing.listings.shop_listings import FindInFile, ShopListings
+from pricing.listings.shop_listings import FindInFile, ShopListings, assume_all_listed
 from pricing.listings.wines import follow_merges
 from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching, rewording
@@ -62,6 +62,15 @@ class Identified:
     unmatched: str = ""
 
 
+@dataclass(slots=True, eq=False)
+class _ItemSearch:
+    """An item, as the matcher compares it with wines and with the rows of earlier lists."""
+
+    item: Item
+    product: SoughtWine
+    row: ListedRow | None
+
+
 class Identifier:
     """Identifies products in turn: a new wine is known to the following ones.
 
@@ -86,27 +95,48 @@ class Identifier:
         self._shared_barcodes: set[str] = set()
 
     def identify(self, items: Sequence[Item]) -> list[Identified]:
-        products = self._make_products(items)
-        sought = [product.description for item, product in zip(items, products, strict=True) if _is_sought(item)]
-        rows = [self._make_row(item, product) for item, product in zip(items, products, strict=True)]
-        sought += [row.short for row in rows if row]
+        """Returns the wine of each item, or why it has none. Each pass takes the items that are left."""
+        searches = []
+        for item, product in zip(items, self._make_products(items), strict=True):
+            searches.append(_ItemSearch(item, product, self._make_row(item, product)))
+        self._load_candidates(searches)
+        found: dict[_ItemSearch, Identified] = {}
+
+        # Listings that keep their wine come first, so that a new product of the shop cannot take it.
+        for search in searches:
+            if kept := self._keep(search.item, search.product, search.row):
+                found[search] = kept
+
+        # Then the products that the shop has sold under another ID.
+        for find_earlier in (self._shop.find_by_title, self._find_by_replaced_row):
+            for search in searches:
+                if search in found:
+                    continue
+                if inherited := self._inherit(find_earlier, search.item, search.product, search.row):
+                    found[search] = inherited
+
+        # Of the rest, single bottles come first: their prices tell whether those of cases and boxes are plausible.
+        rest = [search for search in searches if search not in found]
+        for search in sorted(rest, key=lambda each: each.item.listed.terms.key):
+            found[search] = self._find(search.item, search.product)
+
+        self._new_families.join_others()
+        return [found[search] for search in searches]
+
+    def _load_candidates(self, searches: Sequence[_ItemSearch]) -> None:
+        """Loads the wines that the items may be, and what else the shop lists as these."""
+        items = [search.item for search in searches]
+        sought = [search.product.description for search in searches if _is_sought(search.item)]
+        sought += [search.row.short for search in searches if search.row]
+
         sent_ids = {item.listed.wine_id for item in items if item.listed.wine_id}
         self._merged = follow_merges(sent_ids) if sent_ids else {}
-        self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *(item.wine_id for item in items)})
+        earlier_ids = [item.wine_id for item in items]
+        self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *earlier_ids})
+
         self._shop.load({item.source_id for item in items})
-        self._shared_barcodes = self._shop.find_shared_barcodes(set(filter(None, map(_kept_barcode, items))))
-        # Listings that keep their wine come first, so that a new product of the shop cannot take it.
-        kept = [self._keep(*each) for each in zip(items, products, rows, strict=True)]
-        for find in (self._shop.find_by_title, self._find_by_replaced_row):
-            kept = [
-                old or self._inherit(find, item, product, row)
-                for old, item, product, row in zip(kept, items, products, rows, strict=True)
-            ]
-        # Single bottles come first, since their prices tell whether those of cases and boxes are plausible.
-        order = sorted(range(len(items)), key=lambda index: items[index].listed.terms.key)
-        found = {index: kept[index] or self._find(items[index], products[index]) for index in order}
-        self._new_families.join_others()
-        return [found[index] for index in range(len(items))]
+        barcodes = {_kept_barcode(item) for item in items} - {""}
+        self._shared_barcodes = self._shop.find_shared_barcodes(barcodes)
 
     def find_family(self, product: SoughtWine) -> Family | None:
         return find_family(product, self.known.near(product.description))
@@ -399,7 +429,7 @@ def add_wine_for(listing: Listing, *, now: datetime) -> Wine:
 
 def find_other_wine(listing: Listing, *, now: datetime) -> KnownWine | None:
     """Returns the wine that a listing is, apart from the one that it has. Changes nothing."""
-    identifier = Identifier(listing.merchant, now=now, in_file=set if listing.in_file else None)
+    identifier = Identifier(listing.merchant, now=now, in_file=assume_all_listed if listing.in_file else None)
     return identifier.find_besides(item_of(listing), listing.wine_id)
 
 

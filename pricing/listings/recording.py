@@ -80,9 +80,13 @@ class _CheckedPrice(NamedTuple):
 
     new: ListedPrice
     listing: Listing
-    kept: KeptReason | None  # None if it is to be recorded
+    kept_reason: KeptReason | None
     row_number: int | None  # None if it is no row of a file, or older than its listing
     is_arrival: bool
+
+    @property
+    def is_offered(self) -> bool:
+        return self.kept_reason is None
 
 
 class _MergedMeanwhileError(Exception):
@@ -119,27 +123,27 @@ def record_prices(
 
 
 def _record(batch: _ListingBatch) -> list[ListingResult]:
-    # 1. Lock the listings.
+    # Lock the listings.
     listings = _lock_listings(batch)
     locked = {source_id: _LockedListing(each, state.column_values(each)) for source_id, each in listings.items()}
 
-    # 2. Update them in memory.
+    # Update them in memory.
     prices = settle_years(batch.merchant, batch.prices, listings)
     _update_listings(batch, prices, listings)
     gone = _remove_prices(batch, listings)
 
-    # 3. Find or add the wines of those that have none.
+    # Find or add the wines of those that have none.
     _unmatch_other_lots(batch.file, locked)
     wine_changes = _identify(batch, locked.values())
     wine_offers.separate_untaxed(batch.merchant, listings.values())
 
-    # 4. Save the listings, and what their wines have learnt from them.
+    # Save the listings, and what their wines have learnt from them.
     changed = [each for each in locked.values() if each.has_changed()]
     state.save([each.listing for each in changed])
     wines = _lock_wines(locked.values())
     wine_store.remember(wine_changes, now=batch.now, retagged=_find_retagged(changed, wines))
 
-    # 5. End the offers that the listings have left, and record the prices.
+    # End the offers that the listings have left, and record the prices.
     checked = [_check_price(batch, new, locked[new.source_id]) for new in prices]
     ended = _find_ended(batch, changed, checked)
     wine_offers.end_offers(batch.merchant, ended, wines, batch.attributes, batch.now)
@@ -282,7 +286,7 @@ def _check_price(batch: _ListingBatch, new: ListedPrice, locked: _LockedListing)
     return _CheckedPrice(
         new=new,
         listing=listing,
-        kept=find_kept_reason(listing, new),
+        kept_reason=find_kept_reason(listing, new),
         row_number=digests.n if digests and is_current else None,
         is_arrival=may_be_arrival and _is_newly_listed(listing, locked.before),
     )
@@ -301,7 +305,7 @@ def _find_ended(
     batch: _ListingBatch, changed: Iterable[_LockedListing], checked: Sequence[_CheckedPrice]
 ) -> list[EndedListing]:
     """Returns the offers that changed listings have left."""
-    reasons = {each.new.source_id: each.kept for each in checked if each.kept}
+    reasons = {each.new.source_id: each.kept_reason for each in checked if each.kept_reason}
     row_numbers = {each.new.source_id: each.row_number for each in checked if each.row_number is not None}
     last_row = max(row_numbers.values(), default=0)
     repriced = [each for each in changed if each.has_changed(state.PRICE_COLUMNS)]
@@ -332,7 +336,7 @@ def _is_lapse(reason: KeptReason, file: FileContext) -> bool:
 
 def _drop_priced_in_file(ended: Iterable[EndedListing], checked: Iterable[_CheckedPrice]) -> list[EndedListing]:
     """Leaves out the offers that a row of the file gives a price. They stay, whichever other listings end."""
-    priced_rows = [each.listing for each in checked if not each.kept and each.row_number is not None]
+    priced_rows = [each.listing for each in checked if each.is_offered and each.row_number is not None]
     staying = {(listing.wine_id, listing.terms) for listing in priced_rows}
     return [each for each in ended if each.wine_terms not in staying]
 
@@ -340,8 +344,8 @@ def _drop_priced_in_file(ended: Iterable[EndedListing], checked: Iterable[_Check
 def _record_offers(
     batch: _ListingBatch, checked: Iterable[_CheckedPrice], listings: Mapping[str, Listing]
 ) -> dict[str, ObservationResult]:
-    """Records the prices that are not kept, and publishes their events. Returns the outcomes by source ID."""
-    offered = [each for each in checked if not each.kept]
+    """Records the prices that become offers, and publishes their events. Returns the outcomes by source ID."""
+    offered = [each for each in checked if each.is_offered]
     prices = [each.new for each in offered]
     row_numbers = [each.row_number for each in offered]
 
@@ -349,7 +353,7 @@ def _record_offers(
     arrivals = [observed.wine_terms for observed, each in zip(observations, offered, strict=True) if each.is_arrival]
 
     # If several listings are one offer, the cheapest sets its price.
-    observations = wine_offers.order_observations(batch.merchant, observations, row_numbers)
+    observations = wine_offers.settle_file_rows(batch.merchant, observations, row_numbers)
     observations = wine_offers.prefer_cheaper_products(batch.merchant, observations, prices, listings)
 
     outcomes = record_observations(
@@ -376,7 +380,7 @@ def _list_results(
     results = []
     for each in checked:
         source_id = each.new.source_id
-        results.append(ListingResult(source_id, outcomes.get(source_id), each.kept))
+        results.append(ListingResult(source_id, outcomes.get(source_id), each.kept_reason))
     for source_id in gone:
         results.append(ListingResult(source_id, None, KeptReason.GONE))
     return results

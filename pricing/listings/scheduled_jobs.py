@@ -13,11 +13,12 @@ from django.db.models import F, Q, QuerySet
 from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.listings import recording, state
+from pricing.listings.shop_listings import assume_all_listed
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
 
 CHUNK = 500
-LAST_FILE = recording.FileContext(find_listed=set)  # it has all listings that are stored as being in it
+LAST_FILE = recording.FileContext(find_listed=assume_all_listed)
 ReadListing = Callable[[Listing], ListingDetails]
 
 

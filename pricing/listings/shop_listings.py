@@ -31,6 +31,11 @@ GROUP BY l.gtin HAVING count(DISTINCT coalesce(w.family_id::text, l.wine_id, l.s
 FindInFile = Callable[[Collection[str]], Collection[str]]
 
 
+def assume_all_listed(source_ids: Collection[str]) -> Collection[str]:
+    """Stands in for the last file while none is being imported."""
+    return source_ids
+
+
 class ShopListings:
     """The stored listings of one merchant, apart from those that are being identified."""
 

@@ -182,31 +182,64 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         listing.handle = listing.handle or new.handle
         return
     listing.handle = new.handle or listing.handle
+
     has_new_details = column_values(listing, DETAIL_COLUMNS) != detail_values(new.listed)
     if has_new_details and new.listed.unclear and listing.wine_id:
         _keep_despite_unclear_details(listing, new, confirmed_at=last_update(listing))
         return
-    for name, value in usable_details(new.offer_details, website=website).items():
-        setattr(listing, name, value)
+
     if has_new_details:
         set_details(listing, new.listed)
-        listing.wine, listing.matched_by, listing.set_aside_at = None, "", None  # it is identified again
+        _forget_match(listing)
+    _take_other_details(listing, new, website=website)
+    _take_price(listing, new)
+    _take_stock(listing, new)
+
+    if digests is not None:
+        listing.in_file = True
+        listing.details_digest = digests.details
+        listing.price_digest = digests.price
+
+
+def _forget_match(listing: Listing) -> None:
+    """Has the listing identified again."""
+    listing.wine = None
+    listing.matched_by = ""
+    listing.set_aside_at = None
+
+
+def _take_other_details(listing: Listing, new: ListedPrice, *, website: str) -> None:
+    """Takes what may change while the listing keeps its wine, such as links and tags."""
+    for name, value in usable_details(new.offer_details, website=website).items():
+        setattr(listing, name, value)
+
     if listing.tags != new.listed.tags:
-        listing.tags, listing.details_digest = new.listed.tags, None
+        listing.tags = new.listed.tags
+        listing.details_digest = None
+
     if years := new.listed.years:
         listing.years = [years.title, years.field, listing.vintage] if years.field else None
-    price, terms = new.price if new.in_stock else None, new.listed.terms.key
-    if (listing.price, listing.currency, listing.terms, listing.tax) != (price, new.currency, terms, new.listed.tax):
+
+
+def _take_price(listing: Listing, new: ListedPrice) -> None:
+    before = (listing.price, listing.currency, listing.terms, listing.tax)
+    listing.price = new.price if new.in_stock else None
+    listing.currency = new.currency
+    listing.terms = new.listed.terms.key
+    listing.tax = new.listed.tax
+    if (listing.price, listing.currency, listing.terms, listing.tax) != before:
         listing.price_digest = None
-    listing.terms, listing.tax = terms, new.listed.tax
-    if digests is not None:
-        listing.in_file, listing.details_digest, listing.price_digest = True, digests.details, digests.price
-    listing.price, listing.currency, listing.occurred_at = price, new.currency, new.occurred_at
+
+    listing.occurred_at = new.occurred_at
     if new.pair:
         listing.entered_price, listing.shown_price, listing.is_pair_assumed = new.pair
-    quantity = None if price is None else new.quantity
+
+
+def _take_stock(listing: Listing, new: ListedPrice) -> None:
+    quantity = new.quantity if has_price(new) else None
     if listing.quantity != quantity:
-        listing.quantity, listing.counted_at = quantity, new.occurred_at
+        listing.quantity = quantity
+        listing.counted_at = new.occurred_at
 
 
 def _keep_despite_unclear_details(listing: Listing, new: ListedPrice, *, confirmed_at: datetime | None) -> None:

@@ -84,7 +84,7 @@ def separate_untaxed(merchant: Merchant, listings: Collection[Listing]) -> None:
         Listing.objects.filter(pk__in=list(unlocked.values_list("pk", flat=True))).update(price_digest=None)
 
 
-def order_observations(
+def settle_file_rows(
     merchant: Merchant, observations: Sequence[PriceObservation], row_numbers: Sequence[int | None]
 ) -> list[PriceObservation]:
     """Adjusts the times and prices of rows, so that their order in the file does not matter.
@@ -98,15 +98,17 @@ def order_observations(
     lowest = _lowest_in_file(merchant, wine_ids)
     newer = AnyOffer.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, seen_at__gt=min(times))
     seen_at = {(wine_id, terms): at for wine_id, terms, at in newer.values_list("wine_id", "terms", "seen_at")}
-    return [
-        observed
-        if n is None
-        else _order_observation(observed, n, lowest.get(observed.wine_terms), seen_at.get(observed.wine_terms))
-        for observed, n in zip(observations, row_numbers, strict=True)
-    ]
+
+    settled = []
+    for observed, n in zip(observations, row_numbers, strict=True):
+        if n is None:
+            settled.append(observed)
+        else:
+            settled.append(_settle_row(observed, n, lowest.get(observed.wine_terms), seen_at.get(observed.wine_terms)))
+    return settled
 
 
-def _order_observation(
+def _settle_row(
     observed: PriceObservation, n: int, lowest: _LowestPrice | None, offer_seen_at: datetime | None
 ) -> PriceObservation:
     """Returns the observation to record for row `n`.

@@ -19,7 +19,9 @@ def settle_years(merchant: Merchant, prices: Sequence[ListedPrice], stored: Mapp
     """Returns the prices with the right vintages. `stored` has their listings before the update, by source ID."""
     in_doubt = {new.listed.title for new in prices if new.listed.years and new.listed.years.disagree}
     known = {source_id: listing for source_id, listing in stored.items() if listing.title}
-    namesakes = _load_namesakes(merchant, in_doubt & {new.listed.title for new in prices if new.source_id not in known})
+    titles_with_new_id = {new.listed.title for new in prices if new.source_id not in known}
+    namesakes = _load_namesakes(merchant, in_doubt & titles_with_new_id)
+
     sent: dict[str, list[ListingDetails]] = defaultdict(list)
     for new in prices:
         if new.listed.title in in_doubt:
@@ -56,17 +58,33 @@ def _settle(
 
     `namesakes` are stored with the same title, and `sent` have come with it.
     """
-    listed, years = new.listed, new.listed.years
-    if not (years and years.field) or not (years.disagree or (listing and listing.years)):
+    listed = new.listed
+    years = listed.years
+    if years is None or not years.field:
         return new
-    if listing:
-        earlier = [_recall(listing)]
-    else:  # its ID may have changed, as it does with the vintage in a list without IDs
-        size_ml = listed.packing.size_ml if listed.packing else None
-        earlier = [_recall(each) for each in namesakes if (each.producer, each.size_ml) == (listed.producer, size_ml)]
-    old = min(earlier, key=lambda each: each.field != years.field, default=None)
-    year = choose_year(years, old, has_siblings=any(_are_siblings(listed, other) for other in sent))
-    return new if listed.vintage == Vintage(year) else replace(new, listed=replace(listed, vintage=Vintage(year)))
+    has_stored_years = listing is not None and bool(listing.years)
+    if not years.disagree and not has_stored_years:
+        return new
+
+    old = _recall(listing) if listing else _recall_namesake(listed, years.field, namesakes)
+    has_siblings = any(_are_siblings(listed, other) for other in sent)
+    vintage = Vintage(choose_year(years, old, has_siblings=has_siblings))
+    if vintage == listed.vintage:
+        return new
+    return replace(new, listed=replace(listed, vintage=vintage))
+
+
+def _recall_namesake(listed: ListingDetails, field: int, namesakes: Sequence[Listing]) -> SettledYears | None:
+    """Returns the years that a new listing had under another ID: in a list without IDs, that changes with the vintage.
+
+    Takes the newest namesake with the same year in its field, or else the newest.
+    """
+    size_ml = listed.packing.size_ml if listed.packing else None
+    earlier = [_recall(each) for each in namesakes if each.producer == listed.producer and each.size_ml == size_ml]
+    for years in earlier:
+        if years.field == field:
+            return years
+    return earlier[0] if earlier else None
 
 
 def _are_siblings(one: ListingDetails, other: ListingDetails) -> bool:

@@ -26,24 +26,24 @@ def record_update(
     merchant: Merchant, update: ShopUpdate, attributes: Mapping[str, str], now: datetime
 ) -> list[ListingResult]:
     """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
-    # 1. Complete the update with what we know of its product, and lock its listings.
+    # Complete the update with what we know of its product, and lock its listings.
     update = apply_product_state(merchant, update)
-    listings, only_exported = shop_products.find_for_webhook(
+    by_system_id, only_exported = shop_products.find_for_webhook(
         merchant, update.prices, removed=update.removed, handle=update.handle, now=now
     )
 
-    # 2. Find the prices that visitors see, and hold back those in doubt.
-    by_source_id = {listing.source_id: listing for listing in listings.values()}
-    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, listings), by_source_id)
-    unpriced = list_waits.hold_prices(merchant, settled.doubted, listings, now=now)
+    # Find the prices that visitors see, and hold back those in doubt.
+    by_source_id = {listing.source_id: listing for listing in by_system_id.values()}
+    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, by_system_id), by_source_id)
+    unpriced = list_waits.hold_prices(merchant, settled.doubted, by_system_id, now=now)
 
-    # 3. Record the prices, and end the offers of the variants that have gone.
+    # Record the prices, and end the offers of the variants that have gone.
     results = recording.record_prices(
         merchant=merchant,
         prices=[*settled.prices, *unpriced],
         removed=update.removed,
         removed_at=update.occurred_at,
-        remaining=[_source_id(system_id, listings) for system_id in update.remaining],
+        remaining=[_source_id(system_id, by_system_id) for system_id in update.remaining],
         has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
         attributes=attributes,
         now=now,
@@ -58,15 +58,15 @@ def record_update(
             now=now,
         )
 
-    # 4. If we follow the shop, wait for its list to show the change.
+    # If we follow the shop, wait for its list to show the change.
     list_waits.begin(
-        merchant, before=listings, certain=settled.prices, doubted=settled.doubted, awaited=update.awaited, now=now
+        merchant, before=by_system_id, certain=settled.prices, doubted=settled.doubted, awaited=update.awaited, now=now
     )
     if update.is_restored:
         list_waits.note_restoring(merchant, settled.doubted)
 
     results = _with_doubts(results, settled.doubted)
-    return _with_system_ids(results, listings)
+    return _with_system_ids(results, by_system_id)
 
 
 def observations_of(merchant: Merchant, update: ShopUpdate) -> list[PriceObservation]:
