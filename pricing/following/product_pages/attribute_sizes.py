@@ -44,7 +44,7 @@ def choose_size(
     is_single = any(map(names_one_bottle, chosen))
     in_options = _read_options(chosen)
     in_name = try_find_packing(name)
-    in_facts = None
+    in_facts = None  # the facts decide only if neither the options nor the name state a volume
 
     if in_options and any(map(states_volume, chosen)):
         size_ml = in_options.size_ml

@@ -126,7 +126,7 @@ class _Sought:
     """The bottles of a lot that are not paired yet. `row` is one that has their keys."""
 
     lot: Lot
-    count: int
+    unpaired: int
     keys: list[str]
     row: HeldRow | None = None
     place_in_file: Whereabouts = field(init=False)
@@ -157,18 +157,18 @@ def pair_bottles(
     by_key = index_by_key(held)
     exported_lots = [lot for lot in parsed.lots if lot.is_exported]
     other_lots = [lot for lot in parsed.lots if not lot.is_exported]
-    new, unknown_exported = _pair_exported(exported_lots, by_key)
-    known, unknown = _split_by_keys(other_lots, by_key)
-    unknown += unknown_exported
+    new_lots, exported_elsewhere = _pair_exported(exported_lots, by_key)
+    with_known_keys, without_known_keys = _split_by_keys(other_lots, by_key)
+    without_known_keys += exported_elsewhere
 
     # Rows with the file's kind of numbers are other bottles than those with a new number.
     numbered_rows, other_rows = _split_by_prefix(held, parsed.key_prefix)
-    _pair_numbered(known, numbered_rows, parsed)
+    _pair_numbered(with_known_keys, numbered_rows, parsed)
     if by_details:
         own_rows = [row for row in other_rows if row.is_own]
-        _pair_by_details(unknown, own_rows, parsed, find_wines)
+        _pair_by_details(without_known_keys, own_rows, parsed, find_wines)
 
-    return new + [_as_lot(each) for each in unknown if each.count]
+    return new_lots + [_as_lot(each) for each in without_known_keys if each.unpaired]
 
 
 def index_by_key(held: Iterable[HeldRow]) -> dict[str, HeldRow]:
@@ -320,7 +320,7 @@ def _pair_by_details(
     _pair_renamed(sought, rows, parsed)
 
     # The catalogue's wine, under any name that finds it.
-    lots_left = [each.lot for each in sought if each.count]
+    lots_left = [each.lot for each in sought if each.unpaired]
     found_wine = _with_size(find_wines(lots_left), parsed)
     linked_wine = _with_size(attrgetter("wine_id"), parsed)
     _pair_alike(sought, rows, parsed, of_row=linked_wine, in_file=found_wine)
@@ -333,7 +333,7 @@ def _pair_alike(
     sought_by_wine = defaultdict(list)
     for each in sought:
         details = each.row.listed_as if each.row else each.lot.details
-        if each.count and (wine := in_file(details)):
+        if each.unpaired and (wine := in_file(details)):
             sought_by_wine[wine].append(each)
     if not sought_by_wine:
         return
@@ -353,7 +353,7 @@ def _pair_most_similar(sought: list[_Sought], rows: list[HeldRow], fields: set[s
     """Pairs the bottles of one wine by ever fewer details, until none are left."""
     for likeness in LIKENESSES:
         _pair_equal(sought, rows, likeness, fields)
-        sought = [each for each in sought if each.count]
+        sought = [each for each in sought if each.unpaired]
         if not sought:
             return
 
@@ -373,7 +373,7 @@ def _pair_renamed(sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: Pa
 
     sought_by_name = defaultdict(list)
     for each in sought:
-        if each.count:
+        if each.unpaired:
             other_names = {identify(details) for details in parsed.list_other_names(each.lot.details)}
             for name in other_names:
                 sought_by_name[name].append(each)
@@ -397,7 +397,7 @@ def _pair_equal(sought: list[_Sought], rows: list[HeldRow], likeness: Sequence[s
     for place_in_file, place_here in places:
         rows_left: dict[Hashable, list[HeldRow]] = {}
         for each in sought:
-            if each.count and each.place_in_file is place_in_file:
+            if each.unpaired and each.place_in_file is place_in_file:
                 values = _values_of(each.lot.details, names)
                 if values not in rows_left:
                     rows_left[values] = rows_by_values[values].copy()
@@ -424,15 +424,15 @@ def _may_be_corrected(row: HeldRow, likeness: Sequence[str]) -> bool:
 
 def _take(sought: _Sought, rows: list[HeldRow], place: Whereabouts) -> None:
     """Pairs bottles with those of the last rows, and removes the rows that have none left."""
-    while sought.count and rows:
+    while sought.unpaired and rows:
         row = rows[-1]
-        if count := min(sought.count, row.unpaired[place]):
+        if count := min(sought.unpaired, row.unpaired[place]):
             pair = row.pairs.setdefault(id(sought.lot), Pair(sought.lot))
             pair.counts[place] += count
             if sought.row:
                 pair.keys += sought.keys[:count]
             del sought.keys[:count]
-            sought.count -= count
+            sought.unpaired -= count
             row.unpaired[place] -= count
         if not row.unpaired[place]:
             rows.pop()
@@ -440,8 +440,8 @@ def _take(sought: _Sought, rows: list[HeldRow], place: Whereabouts) -> None:
 
 def _as_lot(sought: _Sought) -> Lot:
     lot = sought.lot
-    if sought.count == lot.quantity + lot.on_order:
+    if sought.unpaired == lot.quantity + lot.on_order:
         return lot
     if lot.on_order:
-        return Lot(lot.details, quantity=0, keys=sought.keys, on_order=sought.count)
-    return Lot(lot.details, quantity=sought.count, keys=sought.keys)
+        return Lot(lot.details, quantity=0, keys=sought.keys, on_order=sought.unpaired)
+    return Lot(lot.details, quantity=sought.unpaired, keys=sought.keys)
