@@ -202,7 +202,7 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
 
 
 def _forget_match(listing: Listing) -> None:
-    """Has the listing identified again."""
+    """Clears what the matcher has found, so that the listing is identified again."""
     listing.wine = None
     listing.matched_by = ""
     listing.set_aside_at = None
