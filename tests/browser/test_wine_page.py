@@ -31,7 +31,7 @@ def phone(visit, site, crowded):
         ("listed", "$12,345.00", "109 bottles"),
         ("sold out", "Out of stock", "109 bottles"),
         ("unlisted year", "No shop lists this vintage in this size.", "109 bottles"),
-        ("unlisted", "No shop price", "None"),
+        ("unlisted", "No shop price", "No bottles"),
     ],
 )
 def test_the_first_screen_has_the_price_my_rating_my_bottles_and_the_actions(phone, crowded, kind, price, bottles):
