@@ -19,7 +19,7 @@ from jobs.queue.flush import finish_flush
 LASTING = ["django_content_type", "django_migrations", "auth_permission", "jobs_audit"]
 # Rows that follow from the code. Few tests change them. A rewritten row has another place (ctid) and transaction
 # (xmin).
-DECLARED = ["jobs_subscription", "jobs_job", "jobs_lock"]
+DECLARED = ["jobs_subscription", "jobs_partition", "jobs_job", "jobs_lock"]
 ROWS = [f"(SELECT array_agg(ctid::text || ' ' || xmin ORDER BY ctid) FROM {table})" for table in DECLARED]
 STATE = f"SELECT count(*), {', '.join(ROWS)} FROM pg_inherits WHERE inhparent = 'jobs_message'::regclass"
 # Tables that were never filled have no pages. Append-only tables refuse DELETE with a trigger that always fires.

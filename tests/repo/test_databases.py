@@ -1,10 +1,11 @@
-"""The database that the tests copy is migrated again when a route or a scheduled job changes."""
+"""The tests' databases have the declared routes and scheduled jobs, whatever was edited or has run before."""
 
 from dataclasses import replace
 
 import pytest
 
-from tests.helpers import databases, declarations
+from jobs.lib.database import execute, fetch_value
+from tests.helpers import clean, databases, declarations
 from winecellar.routes import ROUTES
 from winecellar.schedule import SCHEDULE
 
@@ -54,3 +55,14 @@ def test_a_test_with_routes_of_its_own_keeps_the_database_that_other_processes_c
     current = databases.migrated()
     settings.QUEUE_ROUTES = "tests.helpers.jobs.routes"
     assert databases.digest() in current
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("work_of_a_test", ["SELECT 1", "DELETE FROM jobs_partition WHERE part = 0"])
+def test_an_emptied_database_has_the_rows_that_batches_lock(work_of_a_test):
+    clean.empty_database()
+    execute(work_of_a_test)
+    clean.empty_database()
+    partitions = fetch_value("SELECT sum(partitions) FROM jobs_subscription")
+    assert fetch_value("SELECT count(*) FROM jobs_partition") == partitions
