@@ -173,6 +173,8 @@ def _find_places(columns: Sequence[Column], named: Mapping[str, int], guesses: S
     """Returns the place of each kind: that of the column in the setting `columns`, or else of its first column."""
     places = {each.kind: each.place for each in reversed(columns) if each.kind}
     places |= {kind: place for kind, place in named.items() if kind not in PRICE_KINDS}
+    # The column named as `price` may have turned out to be a case price, so prices go by the kind that they have now.
+    places |= {each.kind: each.place for each in columns if each.kind in PRICE_KINDS and each.place in named.values()}
 
     if ColumnKind.SOURCE_ID in named:
         id_column = guesses[named[ColumnKind.SOURCE_ID]]

@@ -11,7 +11,7 @@ from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.money.currency_marks import currencies_of
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, most
-from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, find_pack, read_name
+from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
 from pricing.tables.kinds import is_amount
 from pricing.tables.sheets import Sheet
 
@@ -27,7 +27,8 @@ def choose_prices(columns: Sequence[Column], sheet: Sheet, settings: FileSetting
     prices = [each for each in columns if _is_usable_price(each)]
     cases = [each for each in prices if each.per == PER_CASE]
     sales = [each for each in columns if each.kind == ColumnKind.SALE_PRICE]
-    likeliest = _narrow(_find_candidates(prices) or sales, settings)
+    candidates = _find_candidates(prices) or sales  # a list may have only a sale price, such as “Our price”
+    likeliest = _narrow(candidates, settings)
 
     kinds: dict[int, str] = {}
     if likeliest:
@@ -105,18 +106,7 @@ def _find_case_price(price: Column, cases: list[Column]) -> Column | None:
     column of a kind is read.
     """
     fitting = [each for each in cases if each != price and _have_same_terms(each, price)]
-    if len(fitting) != 1:
-        return None
-
-    case = fitting[0]
-    is_for_same_case = price.per == PER_CASE and _read_pack(case) == _read_pack(price)
-    if is_for_same_case and case.place < price.place:  # “Member case price” must not replace “Case price”
-        return None
-    return case
-
-
-def _read_pack(column: Column) -> str:
-    return find_pack(read_name(column.name).whole)
+    return fitting[0] if len(fitting) == 1 else None
 
 
 def _have_same_terms(one: Column, other: Column) -> bool:

@@ -144,18 +144,35 @@ def test_two_possible_price_columns_are_refused():
 
 
 @pytest.mark.parametrize(
-    ("header", "price"),
+    "header",
     [
-        ("Member case price,Case price", "900"),
-        ("Case price,Member case price", "600"),
-        ("Case of 6,Case of 12", "600"),
-        ("Case of 6,Price per case of 12", "600"),
-        ("Case of 6,Case price", "600"),
+        "Case price,Member case price",
+        "Case of 6,Case of 12",
+        "Case of 6,Price per case of 12",
+        "Case of 6,Case price",
+        "Half case price,Case price",
+        "6-pack,12 pack price",
+        "Preis 6er Karton,Kartonpreis",
+        "New case price,Case price",
     ],
 )
-def test_the_likelier_of_two_prices_for_one_case_is_read_or_else_the_first(header, price):
-    [row] = whole(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600,900\n")
-    assert row.price == price
+def test_the_first_of_two_case_prices_is_read(header):
+    [row] = whole(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600.00,900.00\n")
+    assert row.price == "600.00"
+
+
+@pytest.mark.parametrize("first", ["Member case price", "Case of 12"])
+@pytest.mark.parametrize(
+    "choice",
+    [
+        {"columns": {"case_price": "Case price"}},
+        {"columns": {"price": "Case price"}},
+        {"chosen_columns": {"": {"case price": "case_price"}}},
+    ],
+)
+def test_the_second_of_two_case_prices_is_read_if_it_was_chosen(first, choice):
+    [row] = whole(f"Wine,Size,{first},Case price\nMontrose 2016,6x75cl,600,900\n", **choice)
+    assert row.price == "900"
 
 
 @pytest.mark.parametrize(("kind", "size"), [("bottle_price", "6x75cl"), ("case_price", "75cl")])
