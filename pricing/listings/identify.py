@@ -117,7 +117,7 @@ class Identifier:
 
         # Of the rest, single bottles come first: their prices tell whether those of cases and boxes are plausible.
         rest = [search for search in searches if search not in found]
-        for search in sorted(rest, key=lambda each: each.item.listed.terms.key):
+        for search in sorted(rest, key=lambda each: each.item.listed.terms.key):  # empty for a plain bottle
             found[search] = self._find(search.item, search.product)
 
         self._new_families.join_others()

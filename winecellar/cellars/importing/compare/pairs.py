@@ -157,11 +157,11 @@ def pair_bottles(
     by_key = index_by_key(held)
     exported_lots = [lot for lot in parsed.lots if lot.is_exported]
     other_lots = [lot for lot in parsed.lots if not lot.is_exported]
-    new_lots, exported_elsewhere = _pair_exported(exported_lots, by_key)
+    new_lots, exported_with_unknown_keys = _pair_exported(exported_lots, by_key)
     with_known_keys, without_known_keys = _split_by_keys(other_lots, by_key)
-    without_known_keys += exported_elsewhere
+    without_known_keys += exported_with_unknown_keys
 
-    # Rows with the file's kind of numbers are other bottles than those with a new number.
+    # A bottle with a new barcode is none of those that already have one, so numbered rows are not paired by details.
     numbered_rows, other_rows = _split_by_prefix(held, parsed.key_prefix)
     _pair_numbered(with_known_keys, numbered_rows, parsed)
     if by_details:
