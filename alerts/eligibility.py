@@ -16,6 +16,7 @@ EMAIL_COLUMNS = {"id", "email", "name", "is_active", "time_zone", "currency", "c
 CONFIRMED_SQL = """EXISTS (
     SELECT FROM account_emailaddress address
     WHERE address.user_id = alert.user_id AND address."primary" AND address.verified OFFSET 0)"""
+IS_OUTDATED = Q(pk__lte=F("alert__last_outdated_id"))  # Notification.is_outdated
 
 
 def _condition(prefix: str, **lookups: object) -> Q:
@@ -49,12 +50,13 @@ def _can_be_emailed(prefix: str) -> Q:
 
 
 def is_still_wanted(now: datetime) -> Q:
-    """Selects notifications whose alert is still on and whose owner is still here, just before they are sent."""
+    """Selects notifications whose alert is still on and unchanged, and whose owner is still here."""
     owner = has_confirmed_address("alert__user") & Q(alert__user__is_active=True)
     is_on = Q(alert__deleted_at__isnull=True) & ~Q(alert__state="paused")
     not_snoozed = Q(alert__snoozed_until__isnull=True) | Q(alert__snoozed_until__lte=now)
     not_snoozed &= Q(alert__snoozed_until_rise=False)
-    return owner & is_on & not_snoozed & (Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now))
+    not_expired = Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now)
+    return owner & is_on & not_snoozed & not_expired & ~IS_OUTDATED
 
 
 def with_owner(rows: QuerySet[Row], path: str) -> QuerySet[Row]:

@@ -6,8 +6,8 @@ yet is compared later. For a wish, the statements find more than its wines, and 
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Sequence
+from typing import NamedTuple
 
 from django.db import router
 from django.db.models.expressions import RawSQL
@@ -57,7 +57,7 @@ SELECT '{ANY_WORD}'
 """  # noqa: S608  (constants)
 # The alerts that have found these wines before, and those whose price the wines' lowest offers reach. The index of keys
 # leads to the latter by word, currency and price, so that other searches are not read.
-COVERING = f"""
+COVERING_PAIRS = f"""
 WITH currency (code, dollars) AS MATERIALIZED (
     SELECT code, (%(dollars)s::jsonb ->> code)::numeric
     FROM (SELECT '{PRICE_CURRENCY}' UNION ALL ({CURRENCIES})) used (code)
@@ -83,6 +83,10 @@ CROSS JOIN LATERAL (
     SELECT is_wish FROM {SEARCH_KEYS} search WHERE alert_id = found.alert_id AND {COVERS} LIMIT 1
 ) search
 WHERE found.wine_id = ANY(%(wines)s)
+"""  # noqa: S608
+COVERING = f"""
+SELECT alert_id, (SELECT edit_count FROM alerts_alert WHERE id = alert_id), bool_or(is_wish), array_agg(wine_id)
+FROM ({COVERING_PAIRS}) pair GROUP BY alert_id
 """  # noqa: S608
 # The wines of each of some searches.
 COVERED = f"""
@@ -127,7 +131,14 @@ SELECT wine_id, min(cardinality(wine_ids)) FROM covered, unnest(wine_ids) wine_i
 """  # noqa: S608
 
 
-def searches_covering(wine_ids: Collection[str]) -> dict[int, tuple[str, ...]]:
+class CoveringSearches(NamedTuple):
+    """By alert: the wines that its search covers, and how often it had been edited when these were read."""
+
+    wines: dict[int, tuple[str, ...]]
+    edit_counts: dict[int, int]
+
+
+def searches_covering(wine_ids: Collection[str]) -> CoveringSearches:
     """Returns the searches that the offers of these wines may concern, each with those of the wines that it covers.
 
     Makes 2 queries, and 4 more if there are wishes among them.
@@ -135,14 +146,21 @@ def searches_covering(wine_ids: Collection[str]) -> dict[int, tuple[str, ...]]:
     values = {"wines": list(wine_ids), "dollars": dollar_values()}
     with pipelined(), by_index():
         covering = run(COVERING, values)
-    rows = sorted(covering.fetchall())
-    found: dict[int, list[str]] = defaultdict(list)
-    for alert_id, _, wine_id in rows:
-        found[alert_id].append(wine_id)
-    if wish_ids := {alert_id for alert_id, is_wish, _ in rows if is_wish}:
+
+    found: dict[int, list[str]] = {}
+    edit_counts = {}
+    wish_ids = []
+    for alert_id, edit_count, is_wish, covered in sorted(covering.fetchall()):
+        found[alert_id] = sorted(set(covered))
+        edit_counts[alert_id] = edit_count
+        if is_wish:
+            wish_ids.append(alert_id)
+
+    if wish_ids:
         stored = Alert.objects.filter(pk__in=wish_ids).values_list("pk", "wish")
         found = keep_wished(found, {alert_id: Wish(**wish) for alert_id, wish in stored if wish})
-    return {alert_id: tuple(covered) for alert_id, covered in found.items() if covered}
+    wines = {alert_id: tuple(covered) for alert_id, covered in found.items() if covered}
+    return CoveringSearches(wines, edit_counts)
 
 
 def select_own_covering(user_id: int, wine_ids: Collection[str]) -> RawSQL:

@@ -33,7 +33,7 @@ RELATED = """related (id) AS (
     ) other WHERE wine.id = ANY(%(wines)s)
 )"""
 # In the next two, alerts with the same wines share a row.
-COVERAGE = "wine_id, vintage_name, similar_wine_ids"
+COVERAGE = "wine_id, vintage_name, similar_wine_ids, edit_count"
 ALERTS_FOR_ANY_VINTAGE = f"""
 WITH {RELATED} SELECT alike.* FROM related, LATERAL (
     SELECT array_agg(id), {COVERAGE} FROM alerts_alert
@@ -78,10 +78,12 @@ class Cover:
 
     `by_alert` has all wines of an alert with other wines than its own, and for a search those that were asked for. It
     leaves out alerts for one bottle: a wine may have a hundred thousand, which an index finds by wine and price.
+    `edit_counts` says how often each of these alerts had been edited when its wines were read.
     """
 
     wine_ids: set[str] = field(default_factory=set)
     by_alert: AlertWines = field(default_factory=dict)
+    edit_counts: dict[int, int] = field(default_factory=dict)
     site_has_searches: bool = False
 
 
@@ -116,19 +118,23 @@ def alerts_covering(wine_ids: set[str]) -> Cover:
         for_any_vintage = run(ALERTS_FOR_ANY_VINTAGE, wines)
         with_similar_wines = run(ALERTS_WITH_SIMILAR_WINES, wines)
         any_search = run(HAS_SEARCHES, [])
-    alike = {
-        Alert(pk=ids[0], wine_id=wine_id, vintage_name=vintage_name, similar_wine_ids=similar_ids): ids
-        for ids, wine_id, vintage_name, similar_ids in (*for_any_vintage.fetchall(), *with_similar_wines.fetchall())
-    }
+    alike = {}
+    edit_counts: dict[int, int] = {}
+    for ids, wine_id, vintage_name, similar_ids, edit_count in for_any_vintage.fetchall() + with_similar_wines.fetchall():
+        alike[Alert(pk=ids[0], wine_id=wine_id, vintage_name=vintage_name, similar_wine_ids=similar_ids)] = ids
+        for alert_id in ids:
+            edit_counts.setdefault(alert_id, edit_count)  # the earlier one, if both statements have it
     watched = wines_of(alike)
     by_alert: AlertWines = {}
     for alert, alert_ids in alike.items():
         by_alert |= dict.fromkeys(alert_ids, watched[alert.pk].ids)
     [(site_has_searches,)] = any_search.fetchall()
     if site_has_searches:
-        by_alert |= searches.searches_covering(wine_ids)
+        covering = searches.searches_covering(wine_ids)
+        by_alert |= covering.wines
+        edit_counts |= covering.edit_counts
     covered = {wine_id for (wine_id,) in with_own_alerts.fetchall()}.union(*set(by_alert.values()))
-    return Cover(covered & wine_ids, by_alert, site_has_searches)
+    return Cover(covered & wine_ids, by_alert, edit_counts, site_has_searches)
 
 
 def own_alerts_covering(user_id: int, wines: Collection[Wine]) -> list[Alert]:

@@ -56,7 +56,7 @@ SELECT alert.id, kind, currency, target, (search ->> 'low')::numeric, low_days, 
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
        {HAS_MATCHES}, {HAS_MATCHES} AND wine_id IS NOT NULL AND last_notified_at IS NOT NULL
-           AND last_notified_at IS DISTINCT FROM matched_email_at
+           AND last_notified_at IS DISTINCT FROM matched_email_at, edit_count
 FROM alerts_alert alert
 WHERE alert.id = ANY(%(ids)s::bigint[]) AND NOT (state = 'paused') AND deleted_at IS NULL
   AND (expires_at IS NULL OR expires_at > %(now)s) AND {eligibility.CONFIRMED_SQL}
@@ -93,9 +93,11 @@ class LockedAlert(NamedTuple):
 
     has_matches: bool
     lacks_matches: bool
+    edit_count: int
 
-    def without_id(self) -> tuple[Any, ...]:
-        return self[1:]
+    def shared_columns(self) -> tuple[Any, ...]:
+        """Returns what alerts that are decided together have in common: all but the ID and the number of edits."""
+        return self[1:-1]
 
     @property
     def is_pending(self) -> bool:

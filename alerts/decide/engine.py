@@ -7,7 +7,7 @@ reads their offers only then, so that no alert is decided by older offers than t
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
 
@@ -33,11 +33,17 @@ def load_repeat_rules() -> RepeatRules:
 
 
 def decide_on_alerts(
-    alert_ids: Sequence[int], wines: AlertWines, triggers: Sequence[Trigger], *, now: datetime
+    alert_ids: Sequence[int],
+    wines: AlertWines,
+    triggers: Sequence[Trigger],
+    *,
+    now: datetime,
+    edit_counts: Mapping[int, int] | None = None,
 ) -> list[NewNotification]:
     """Saves the decisions, and returns the notifications to report. The IDs must be in order.
 
-    `wines` are those of the alerts that are not for one bottle.
+    `wines` are those of the alerts that are not for one bottle. If they were read before the alerts were locked, pass
+    the `edit_counts` of that time.
     """
     notifications, triggers = [], drop_decided(triggers)
     first_lapse = min(
@@ -45,10 +51,15 @@ def decide_on_alerts(
     )
     with pipelined():
         for locked in lock_alerts(alert_ids, now=now, created_since=first_lapse):
-            for alerts in _split_by_pairs(locked, wines):
+            for alerts in _split_by_pairs(_drop_edited(locked, edit_counts or {}), wines):
                 wine_ids = {wine_id for alert in alerts for wine_id in alert.wine_ids(wines)}
                 notifications += _decide_on_chunk(alerts, wines, load_market(wine_ids, triggers, now=now))
     return notifications
+
+
+def _drop_edited(alerts: Sequence[LockedAlert], edit_counts: Mapping[int, int]) -> list[LockedAlert]:
+    """Leaves out the alerts that were edited after their wines had been read. Their check will see these prices."""
+    return [alert for alert in alerts if edit_counts.get(alert.id, alert.edit_count) == alert.edit_count]
 
 
 def _split_by_pairs(alerts: Sequence[LockedAlert], wines: AlertWines) -> Iterator[list[LockedAlert]]:

@@ -69,7 +69,7 @@ def load_watches(alerts: Sequence[LockedAlert], wines: AlertWines, market: WineM
     for alert in alerts:
         pk = alert.id
         own_trigger = pk if pk in market.triggers_by_alert else None  # which no two alerts share
-        shared = (alert.without_id(), own_trigger, countries.get(pk), stated.get(pk))
+        shared = (alert.shared_columns(), own_trigger, countries.get(pk), stated.get(pk))
         if alert.has_matches:
             for wine_id in matched[pk]:
                 groups[shared, (wine_id,), matches.get((pk, wine_id), NOTHING_STORED)].append(alert)

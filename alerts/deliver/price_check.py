@@ -25,6 +25,7 @@ from alerts.decide.inputs import OfferNow, WineMemory
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.deliver.current_prices import CurrentPrices, read_terms
+from alerts.eligibility import IS_OUTDATED
 from alerts.models import Alert, ChannelDelivery, Notification
 from jobs.lib.database import fetch_tuples, run
 from jobs.messages import dumps
@@ -66,7 +67,7 @@ def check_prices(notifications: Collection[Notification], *, by_email: bool, now
 
 def _has_new_condition(row: Notification) -> bool:
     """Returns whether the owner has edited the alert since this notification was decided."""
-    return row.alert.last_notified_at is None or row.alert.target != row.target
+    return row.is_outdated or row.alert.last_notified_at is None or row.alert.target != row.target
 
 
 def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[Notification]:
@@ -86,9 +87,9 @@ def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[No
 
 
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
-    """Withdraws those of the notifications whose alert was paused, snoozed or deleted before anything was sent."""
+    """Withdraws those of the notifications whose alert was edited, paused, snoozed or deleted before anything was sent."""
     is_off = Q(alert__state=Alert.State.PAUSED) | Q(alert__deleted_at__isnull=False)
-    is_off |= Q(alert__snoozed_until__gt=now)
+    is_off |= Q(alert__snoozed_until__gt=now) | IS_OUTDATED
     queued = Notification.objects.filter(is_off, pk__in=ids, state=Notification.State.QUEUED, open_attempts=0)
     if rows := {row.pk: row for row in queued.select_related("alert")}:
         _check_again(rows, by_email=True, now=now)
@@ -199,7 +200,7 @@ class _Check:
             if not self.was_sent and self.later[0].previous_at == row.created_at:
                 self._pass_previous_state_to(self.later[0])
             return self._skip("" if is_off else labels.NEWER_PRICE_BY_THEN)
-        if self.stored.emailed_at is None:  # the owner has changed the alert, which is checked anew
+        if row.is_outdated or self.stored.emailed_at is None:  # the owner has changed the alert, which is checked anew
             return self._skip("")
         before = prices.memory_before(row)
         if is_off:

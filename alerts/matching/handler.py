@@ -44,7 +44,7 @@ def _decide_and_report(messages: Sequence[Message], now: datetime) -> None:
     changed_wine_ids = {trigger.wine_id for trigger in triggers if trigger.alert_id is None}
     changed_alert_ids = {trigger.alert_id for trigger in triggers if trigger.alert_id is not None}
     alert_ids = find_alerts(changed_wine_ids, named=[*changed_alert_ids, *cover.by_alert])
-    notifications = decide_on_alerts(alert_ids, cover.by_alert, triggers, now=now)
+    notifications = decide_on_alerts(alert_ids, cover.by_alert, triggers, now=now, edit_counts=cover.edit_counts)
 
     attributes = {message.event_id: message.attributes for message in messages}
     single_ids = {trigger.event_id for trigger in triggers if _is_single(trigger, cover, attributes)}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from django.db import transaction
@@ -20,11 +20,16 @@ MATCHES_AT_ONCE = 2_000
 
 
 def decide_and_report(
-    triggers: Sequence[Trigger], wines: AlertWines, *, now: datetime, paused_user_id: int | None = None
+    triggers: Sequence[Trigger],
+    wines: AlertWines,
+    *,
+    now: datetime,
+    paused_user_id: int | None = None,
+    edit_counts: Mapping[int, int] | None = None,
 ) -> None:
     """Evaluates the alerts in `wines` for these triggers. What they find waits for the rest of its list."""
     if wines:
-        notifications = decide_on_alerts(sorted(wines), wines, triggers, now=now)
+        notifications = decide_on_alerts(sorted(wines), wines, triggers, now=now, edit_counts=edit_counts)
         let_wait(notifications, now=now, paused_user_id=paused_user_id)
 
 

@@ -51,12 +51,14 @@ def match_wines(messages: Sequence[Message]) -> None:
 
 def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
     now = timezone.now()
-    wines = searches_covering({each.key for each in of_wines}) if of_wines and SearchKey.objects.exists() else {}
+    wines, edit_counts = {}, {}
+    if of_wines and SearchKey.objects.exists():
+        wines, edit_counts = searches_covering({each.key for each in of_wines})
     checked_ids = {command.number("alert_id") for command in checks}
     active_ids = _lock_active(wines.keys() | checked_ids, now) if checks else set()
     covered_ids = set().union(*wines.values())
     triggers = [read_trigger(message) for message in of_wines if message.key in covered_ids]
-    decide_and_report(triggers, wines, now=now)
+    decide_and_report(triggers, wines, now=now, edit_counts=edit_counts)
     if commands := [command for command in checks if command.number("alert_id") in active_ids]:
         _check_searches(commands, now)
 

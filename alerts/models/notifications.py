@@ -93,6 +93,9 @@ class Notification(models.Model):
         default=0, db_default=0, help_text="How many wines were found together with it, and have no notification."
     )
     other_wines = models.IntegerField(default=0, db_default=0, help_text="How many other wines its report has.")
+    wine_groups = models.JSONField(
+        null=True, help_text="Its alert’s wines in the report, if that has several alerts and more wines than it names."
+    )
     report_after = models.DateTimeField(null=True, help_text="Set while it waits for its report.")
     awaited_merchant_id = models.TextField(
         blank=True, default="", db_default="", help_text="The merchant for whose whole list the report waits."
@@ -168,6 +171,11 @@ class Notification(models.Model):
         wine = self.vintage or self.alert.wine
         assert wine is not None
         return wine
+
+    @property
+    def is_outdated(self) -> bool:
+        """Returns whether its alert has been edited since. The check of that alert reports what still holds."""
+        return self.pk <= self.alert.last_outdated_id
 
     @property
     def facts(self) -> OfferFacts:

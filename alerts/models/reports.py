@@ -26,6 +26,7 @@ class ReportDraft(models.Model):
     last_wine_id = models.TextField(default="")
     wine_count = models.IntegerField(default=0)
     wines_by_alert = models.JSONField(default=list, help_text="Pairs of an alert's ID and its number of wines.")
+    wine_groups = models.JSONField(default=list, db_default=[], help_text="Its wines, as report/counting.py has them.")
     chosen_ids = ArrayField(models.BigIntegerField(), default=list, help_text="The best notifications.")
 
     class Meta:

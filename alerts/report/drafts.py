@@ -10,11 +10,11 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
-from alerts.models import Notification, ReportDraft
-from alerts.report import store, waiting
+from alerts.models import ReportDraft
+from alerts.report import counting, store, waiting
 from alerts.report.choosing import WaitingNotification, choose_best
 from alerts.report.commands import PersonsReport, load_attributes, publish_reports
-from alerts.report.store import ReportPart
+from alerts.report.store import ReportCounts, ReportPart
 from alerts.report.unfinished import find_partly_matched
 
 PART_SIZE = 1_000  # notifications
@@ -101,6 +101,7 @@ def _count_wines(draft: ReportDraft, rows: Sequence[WaitingNotification]) -> Non
     for alert_id, _ in {(row.alert_id, row.wine_id) for row in rows}:
         by_alert[alert_id] += 1
     draft.wines_by_alert = list(by_alert.items())
+    draft.wine_groups = counting.add_wines(draft.wine_groups, rows)
 
 
 def _save_progress(part: ReportPart, chosen: Sequence[WaitingNotification], now: datetime) -> None:
@@ -114,16 +115,30 @@ def _save_progress(part: ReportPart, chosen: Sequence[WaitingNotification], now:
 def _publish(finished: Sequence[FinishedDraft]) -> None:
     """Ends the wait of the chosen notifications, gives them the counts of their report, and publishes its commands."""
     reports = []
+    counts = []
     event_ids: set[str] = set()
-    by_counts: dict[tuple[int, int], list[int]] = defaultdict(list)
     for draft, chosen in finished:
-        reports.append(PersonsReport(draft.owner_id, chosen, is_list=draft.wine_count > 1))
+        # An edit deletes the waiting notifications of its alert, and so takes that alert out of the draft.
+        remaining_ids = {row.alert_id for row in chosen}
+        total = draft.wine_count - counting.count_dropped(draft.wine_groups, remaining_ids)
+        reports.append(PersonsReport(draft.owner_id, chosen, is_list=total > 1))
+        counts += _make_counts(draft, chosen, total)
         event_ids.update(row.event_id for row in chosen)
-        named = len({row.wine_id for row in chosen})
-        by_counts[draft.wine_count, named] += [row.id for row in chosen]
 
-    for (total, named), ids in by_counts.items():
-        Notification.objects.filter(pk__in=ids).update(
-            report_after=None, other_wines=total - 1, more_wines=total - named
-        )
+    store.end_waits(counts)
     publish_reports(reports, load_attributes(event_ids))
+
+
+def _make_counts(draft: ReportDraft, chosen: Sequence[WaitingNotification], total: int) -> list[ReportCounts]:
+    """Returns the counts for the notifications of each alert."""
+    unnamed = total - len({row.wine_id for row in chosen})
+    ids_by_alert: dict[int, list[int]] = defaultdict(list)
+    for row in chosen:
+        ids_by_alert[row.alert_id].append(row.id)
+
+    # Some stored drafts have taken wines without adding them to a group.
+    has_all_groups = sum(size for _, size in draft.wine_groups) == draft.wine_count
+    groups = {}
+    if unnamed and len(ids_by_alert) > 1 and has_all_groups:
+        groups = counting.split_by_alert(draft.wine_groups)
+    return [ReportCounts(ids, total - 1, unnamed, groups.get(alert_id)) for alert_id, ids in ids_by_alert.items()]

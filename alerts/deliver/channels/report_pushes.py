@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from datetime import datetime
+from typing import NamedTuple
 
 from django.conf import settings
 from django.db import transaction
@@ -17,10 +18,19 @@ from alerts.deliver.price_check import check_prices
 from alerts.eligibility import is_still_wanted
 from alerts.events import SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL, delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
+from alerts.report.counting import GroupSizes, count_unnamed
 from jobs.models import LoggedMessage
 from jobs.outbox import publish
 
 CHECKED_AT_ONCE = 50  # notifications of one report. A whole batch of commands has to fit into the time limit
+
+
+class _Remaining(NamedTuple):
+    """A notification of a report that is still to be sent."""
+
+    id: int
+    wine_id: str
+    wine_groups: GroupSizes | None
 
 
 def count_other_wines(delivery: ChannelDelivery, *, now: datetime) -> int:
@@ -31,8 +41,9 @@ def count_other_wines(delivery: ChannelDelivery, *, now: datetime) -> int:
         return named.other_wines or named.more_wines
 
     remaining = _find_remaining(_list_following(delivery), now)
-    other_wine_ids = set(remaining.values()) - {named.wine_id}
-    return len(other_wine_ids) + named.more_wines
+    wine_count = len({named.wine_id, *(row.wine_id for row in remaining)})
+    groups = [named.wine_groups, *(row.wine_groups for row in remaining)]
+    return wine_count - 1 + count_unnamed(groups, named=wine_count, when_written=named.more_wines)
 
 
 def replace_dropped(delivery_ids: Collection[int], *, now: datetime) -> None:
@@ -50,9 +61,9 @@ def replace_dropped(delivery_ids: Collection[int], *, now: datetime) -> None:
         if replacements.exists():  # the command is being repeated
             continue
 
-        remaining_ids = list(_find_remaining(following_ids, now))
-        if remaining_ids:
-            _queue_replacement(dropped, Notification.objects.get(pk=remaining_ids[0]))
+        remaining = _find_remaining(following_ids, now)
+        if remaining:
+            _queue_replacement(dropped, Notification.objects.get(pk=remaining[0].id))
 
 
 def _list_following(delivery: ChannelDelivery) -> list[int]:
@@ -74,18 +85,19 @@ def _list_following(delivery: ChannelDelivery) -> list[int]:
     return ids[ids.index(own_id) + 1 :]
 
 
-def _find_remaining(ids: Sequence[int], now: datetime) -> dict[int, str]:
-    """Returns the wine of each notification that is still to be sent, in the order of `ids`.
+def _find_remaining(ids: Sequence[int], now: datetime) -> list[_Remaining]:
+    """Returns the notifications that are still to be sent, in the order of `ids`.
 
     Checks the prices of the first CHECKED_AT_ONCE. A later one is checked before a push names it.
     """
     wanted = Notification.objects.filter(is_still_wanted(now), pk__in=ids, withdrawn=False)
-    wine_ids = dict(wanted.values_list("pk", Coalesce("vintage", "alert__wine")))
-    wanted_ids = [pk for pk in ids if pk in wine_ids]
+    columns = wanted.values_list("pk", Coalesce("vintage", "alert__wine"), "wine_groups")
+    rows = {row.id: row for row in map(_Remaining._make, columns)}
+    wanted_ids = [pk for pk in ids if pk in rows]
 
     first_rows = Notification.objects.filter(pk__in=wanted_ids[:CHECKED_AT_ONCE]).select_related("alert__wine")
     ended = check_prices(list(first_rows), by_email=False, now=now)
-    return {pk: wine_ids[pk] for pk in wanted_ids if pk not in ended}
+    return [rows[pk] for pk in wanted_ids if pk not in ended]
 
 
 def _queue_replacement(dropped: ChannelDelivery, notification: Notification) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import AbstractContextManager
 from datetime import datetime, timedelta
 from typing import Any
@@ -12,6 +12,7 @@ from django.db.models.functions import Coalesce, RowNumber
 from django.utils import timezone
 
 from alerts.deliver.price_check import check_prices
+from alerts.eligibility import IS_OUTDATED
 from alerts.models import Alert, AlertMatch, Digest, Notification
 
 State = Notification.State
@@ -73,11 +74,23 @@ def collect_again(digest: Digest) -> None:
     Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, unsent_reason="")
 
 
+def count_again(digest: Digest, *, listed_ids: Collection[int]) -> int:
+    """Returns the number of wines in this summary's surplus, after one of its alerts has been edited."""
+    settled = Notification.objects.filter(is_fresh_surplus(digest.created_at), alert__user=digest.user_id)
+    listed = Notification.objects.filter(pk__in=listed_ids)
+    return len(_list_wine_ids(settled.filter(_is_still_met())) - _list_wine_ids(listed))
+
+
+def _list_wine_ids(notifications: QuerySet[Notification]) -> set[str]:
+    return set(notifications.order_by().values_list(Coalesce("vintage", "alert__wine"), flat=True).distinct())
+
+
 def _is_still_met() -> Q:
     """Selects the notifications whose wine met its alert when it was last matched. That needs no prices."""
     wine = Coalesce(OuterRef("vintage"), OuterRef("alert__wine"))
     match = AlertMatch.objects.filter(alert=OuterRef("alert"), wine=wine, state=AlertMatch.State.FIRED)
-    return Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
+    is_met = Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
+    return is_met & ~IS_OUTDATED
 
 
 def _find_people_with_surplus(notifications: QuerySet[Notification]) -> list[int]:

@@ -14,12 +14,20 @@ from alerts.deliver.email.compose import message_id
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
 from alerts.deliver.same_offers import group_by_offer
 from alerts.models import Alert, Notification
+from alerts.report.counting import count_unnamed
 from jobs.email.assembly import assemble_email
 from pricing.money.amounts import format_price
 from pricing.regions.formats import written_for
 from pricing.text import one_line, words
 
 WINES_SHOWN = 10
+
+
+def count_wines(notifications: Sequence[Notification]) -> int:
+    """Returns the number of wines in a report, by those of its notifications that are sent."""
+    named = len({row.wine_id for row in notifications})
+    groups = [row.wine_groups for row in notifications]
+    return named + count_unnamed(groups, named=named, when_written=notifications[0].more_wines)
 
 
 def compose_found_wines(notifications: Sequence[Notification]) -> EmailMultiAlternatives:
@@ -32,7 +40,7 @@ def _compose(notifications: Sequence[Notification]) -> EmailMultiAlternatives:
     first, user = notifications[0], notifications[0].alert.user
     offers = _choose_offers(notifications)
     shown = [of_offer[0] for of_offer in offers]
-    total = len({row.wine_id for row in notifications}) + first.more_wines
+    total = count_wines(notifications)
     alerts = {row.alert_id: row.alert for of_offer in offers for row in of_offer}.values()
     stop_all_url = unsubscribe_url(request_for(Scope.ALERTS, user))
     context = {

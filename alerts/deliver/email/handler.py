@@ -22,7 +22,7 @@ from django.utils import timezone
 from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.email import suppressions
 from alerts.deliver.email.compose import compose
-from alerts.deliver.email.found_wines import compose_found_wines
+from alerts.deliver.email.found_wines import compose_found_wines, count_wines
 from alerts.deliver.price_check import check_prices, withdraw_turned_off
 from alerts.eligibility import gets_alert_emails, gets_summaries, is_still_wanted, with_owner
 from alerts.models import Digest, Notification, Suppression
@@ -94,11 +94,9 @@ def _compose(
 ) -> EmailMultiAlternatives | None:
     if not notifications:
         return None
-    first = notifications[0]
-    wine_count = len({row.wine_id for row in notifications}) + first.more_wines
-    if wine_count > 1:
+    if count_wines(notifications) > 1:
         return compose_found_wines(notifications)
-    return compose(*notifications, picture=pictures.get(first.wine_id))
+    return compose(*notifications, picture=pictures.get(notifications[0].wine_id))
 
 
 def _load(rows: QuerySet[Notification]) -> dict[int, Notification]:

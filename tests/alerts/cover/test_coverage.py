@@ -55,7 +55,7 @@ def test_a_search_covers_what_the_search_page_finds_and_each_of_these_wines_lead
     owner, now = person(), timezone.now()
     saved = [Alert(user=owner, kind="any", search=each.to_json(), created_at=now) for each in searches()]
     coverage.save_keys(Alert.objects.bulk_create(saved))
-    covering = coverage.searches_covering(wine_ids)
+    covering = coverage.searches_covering(wine_ids).wines
     for alert in saved:
         expected = exact_results(alert.saved_search)
         assert set(coverage.list_covered(alert.saved_search, limit=10)) == expected, alert.search

@@ -1,0 +1,14 @@
+"""Stores what tells the notifications and wines of an edited alert from the others of their report."""
+
+from django.db import migrations, models
+
+
+class Migration(migrations.Migration):
+    dependencies = [("alerts", "0037_report_indexes")]
+
+    operations = [
+        migrations.AddField("alert", "edit_count", models.IntegerField(db_default=0, default=0)),
+        migrations.AddField("alert", "last_outdated_id", models.BigIntegerField(db_default=0, default=0)),
+        migrations.AddField("notification", "wine_groups", models.JSONField(null=True)),
+        migrations.AddField("reportdraft", "wine_groups", models.JSONField(db_default=[], default=list)),
+    ]

@@ -1,0 +1,325 @@
+"""After an edit, emails, pushes and summaries name and count only the wines of the alert as it is now."""
+
+import re
+from contextlib import nullcontext
+from dataclasses import replace
+from datetime import timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+from django.core import mail
+from django.utils import timezone
+
+from alerts import services
+from alerts.decide import engine
+from alerts.deliver.channels import apprise_services
+from alerts.deliver.channels import services as channels
+from alerts.deliver.digest import generate, surplus
+from alerts.deliver.email import handler as email_handler
+from alerts.matching import reports
+from alerts.models import Alert, Digest, Notification, ReportDraft
+from alerts.report import drafts
+from alerts.saved_search import SavedSearch
+from alerts.services import AlertRequest
+from jobs.models import LoggedMessage
+from jobs.queue.message_log import find_messages
+from jobs.testing import run_pending
+from pricing.models import Wine
+from tests.helpers.alerts import digests
+from tests.helpers.alerts.market import ask, set_rates
+from tests.helpers.alerts.summaries import subscriber
+from tests.helpers.cast import person
+from tests.helpers.jobs.consumers import turn
+from tests.helpers.searches.shops import bottle, emails, lines, send_list, watch
+
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
+BEFORE_REPORTS = ("price-history", "search-index", "search-alerts", "alert-matching")
+BEFORE_EMAILS = (*BEFORE_REPORTS, "found-wines")
+
+
+@pytest.fixture(autouse=True)
+def _small_parts(db, monkeypatch):
+    set_rates()
+    monkeypatch.setattr(drafts, "PART_SIZE", 20)
+    monkeypatch.setattr(drafts, "ROWS_AT_ONCE", 20)
+
+
+def list_wines(**counts):
+    """Lists so many vintages of each name for £60, and returns them by name."""
+    wines = {}
+    for name, count in counts.items():
+        wines[name] = [bottle(name.title(), 2000 + number) for number in range(count)]
+        send_list(dict.fromkeys(wines[name], 60))
+    assert emails() == []
+    return wines
+
+
+def reduce(wines, **prices):
+    """Lets the shop send one list with a new price for all vintages of each name."""
+    send_list({wine: price for name, price in prices.items() for wine in wines[name]})
+
+
+def edit(alert, **changes):
+    alert.refresh_from_db()
+    services.change_alert(alert=alert, alert_request=replace(AlertRequest.of(alert), **changes), now=timezone.now())
+
+
+def let_report_wait():
+    run_pending(*BEFORE_REPORTS)
+    assert Notification.objects.exclude(report_after=None).exists()
+
+
+def draft_half():
+    let_report_wait()
+    assert turn("found-wines", reports.report)
+    assert ReportDraft.objects.exists()
+
+
+def let_email_wait():
+    assert emails(*BEFORE_EMAILS) == []
+    assert not Notification.objects.exclude(report_after=None).exists()
+
+
+def names(email):
+    return {line.split()[0] for line in lines(email)}
+
+
+def count(email):
+    more = re.search(r"and (\d+) more", email.subject)
+    return 1 + int(more[1]) if more else 1
+
+
+def summarize(sent):
+    return sorted((sorted(names(email)), count(email)) for email in sent)
+
+
+STAGES = [let_report_wait, draft_half, let_email_wait]
+
+
+@pytest.mark.parametrize("target", [50, None])
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_changed_search_reports_its_new_wines_and_none_of_the_cheaper_old_ones(stage, target):
+    wines = list_wines(chablis=14, malbec=12)
+    alert = watch("", target, filters={"shop": "shop"})
+    emails()
+    reduce(wines, chablis=25, malbec=40)
+    stage()
+
+    edit(alert, search=SavedSearch("malbec"))
+    emails(*BEFORE_EMAILS)  # the check comes before the old email leaves
+    assert summarize(emails()) == [(["Malbec"], 12)]
+
+
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_new_name_changes_nothing(stage):
+    wines = list_wines(chablis=14, malbec=12)
+    alert = watch("", 50)
+    emails()
+    reduce(wines, chablis=25, malbec=40)
+    stage()
+
+    edit(alert, name="Cheap wines")
+    assert summarize(emails()) == [(["Chablis"], 26)]
+
+
+@pytest.mark.parametrize("stage", STAGES)
+@pytest.mark.parametrize("how", ["edited", "deleted"])
+def test_the_email_of_a_persons_other_searches_counts_only_their_wines_and_each_once(stage, how):
+    wines = list_wines(barolo=13, chablis=14, malbec=12)
+    broad = watch("", 50)
+    watch("barolo", 50)
+    watch("barolo", 45)
+    watch("malbec", 50)
+    emails()
+    reduce(wines, barolo=40, chablis=25, malbec=40)
+    stage()
+
+    if how == "edited":
+        edit(broad, search=SavedSearch("rioja"))
+    else:
+        services.delete_alert(alert=broad, now=timezone.now())
+    assert summarize(emails()) == [(["Barolo", "Malbec"], 25)]
+
+
+def test_an_email_that_the_mail_server_refuses_during_the_edit_is_not_sent_later():
+    wines = list_wines(chablis=2, malbec=2)
+    alert = watch("", 50)
+    emails()
+    reduce(wines, chablis=25, malbec=40)
+    let_email_wait()
+    [command] = find_messages([LoggedMessage.objects.get(body__has_key="also").event_id])
+    assert email_handler.prepare([command]) != [None]
+
+    edit(alert, search=SavedSearch("malbec"))
+    email_handler.on_failure(command)
+    emails(*BEFORE_EMAILS)
+    assert summarize(emails()) == [(["Malbec"], 2)]
+
+
+@pytest.mark.parametrize("subscription", ["alert-matching", "search-alerts"])
+def test_a_search_that_is_edited_while_matching_waits_for_its_lock_gets_none_of_its_old_wines(subscription, monkeypatch):
+    alert = watch("", 50)
+    emails()
+    wines = {"chablis": [bottle("Chablis")], "malbec": [bottle("Malbec")]}
+    if subscription == "alert-matching":
+        emails()
+    reduce(wines, chablis=25, malbec=40)
+    run_pending("price-history", "search-index")
+    lock_alerts = engine.lock_alerts
+
+    def edit_first(*arguments, **options):
+        monkeypatch.setattr(engine, "lock_alerts", lock_alerts)
+        edit(alert, search=SavedSearch("malbec"))
+        return lock_alerts(*arguments, **options)
+
+    monkeypatch.setattr(engine, "lock_alerts", edit_first)
+    monkeypatch.setattr(engine, "pipelined", nullcontext)  # the edit needs its row counts
+    run_pending(subscription)
+    assert summarize(emails()) == [(["Malbec"], 1)]
+
+
+def list_vintages(count):
+    vintages = list_wines(barolo=count)["barolo"]
+    Wine.objects.update(family_id=uuid4())
+    return vintages
+
+
+@pytest.mark.parametrize("stage", STAGES)
+@pytest.mark.parametrize("coverage", ["any_vintage", "similar_wine_ids"])
+def test_an_alert_that_loses_its_other_wines_reports_only_its_own(stage, coverage):
+    *others, own = list_vintages(22)
+    wide = {"any_vintage": True, "similar_wine_ids": [wine.pk for wine in others]}
+    narrow = {"any_vintage": False, "similar_wine_ids": []}
+    alert = ask(50, of=own, currency="GBP", **{coverage: wide[coverage]})
+    emails()
+    send_list({**dict.fromkeys(others, 25), own: 40})
+    stage()
+
+    edit(alert, **{coverage: narrow[coverage]})
+    [email] = emails()
+    assert email.subject.startswith("Barolo 2021 is £40.00 at")
+
+
+def test_an_alert_that_loses_wines_after_its_email_does_not_repeat_it():
+    dropped, kept, own = list_vintages(3)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk, kept.pk])
+    send_list({dropped: 25, kept: 30, own: 40})
+    assert summarize(emails()) == [(["Barolo"], 3)]
+
+    edit(alert, similar_wine_ids=[kept.pk])
+    assert emails() == []
+
+
+@pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
+def test_an_alert_that_gains_wines_still_sends_the_waiting_email_once(stage):
+    other, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    emails()
+    send_list({other: 55, own: 40})
+    stage()
+
+    edit(alert, any_vintage=True)
+    assert [lines(email)[0][:18] for email in emails()] == ["Barolo 2001 £40.00"]
+
+
+KINDS = {
+    "price": {"target": 50},
+    "percent": {"kind": Alert.Kind.PERCENT, "percent": Decimal(10)},
+    "low": {"kind": Alert.Kind.LOW},
+    "any": {"kind": Alert.Kind.ANY},
+}
+
+
+@pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize(("target", "expected"), [(45, 1), (30, 0)])
+def test_an_alert_for_one_bottle_sends_one_email_if_its_new_price_is_met_and_else_none(stage, kind, target, expected):
+    other, own = list_vintages(2)
+    alert = ask(of=own, currency="GBP", **KINDS[kind])
+    emails()
+    send_list({other: 55, own: 40})
+    stage()
+
+    edit(alert, kind=Alert.Kind.THRESHOLD, target=Decimal(target))
+    emails(*BEFORE_EMAILS)
+    assert [email.subject.partition(", ")[2] for email in emails()] == ["below your £45.00"] * expected
+
+
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_push_names_and_counts_only_the_wines_of_the_alerts_as_they_are_now(stage, monkeypatch):
+    pushes = []
+    monkeypatch.setattr(apprise_services, "send", lambda _, title, text: pushes.append((title, text)))
+    channels.add_service(user_id=person().pk, address="ntfy://my-wines", now=timezone.now())
+    wines = list_wines(barolo=13, chablis=14, malbec=12)
+    alert = watch("chablis", 50)
+    watch("barolo or malbec", 50)
+    emails()
+    reduce(wines, barolo=40, chablis=25, malbec=41)
+    stage()
+
+    edit(alert, search=SavedSearch("rioja"))
+    emails()
+    run_pending("channel-delivery")
+    [(title, text)] = pushes
+    assert title.startswith("Barolo")
+    assert "also found 24 more wines" in text
+
+
+def create_summary():
+    generate.settle_surplus(Notification.objects.all(), digests.fenced)
+    with digests.fenced():
+        assert generate.create_summaries([person().pk], day=timezone.now().date(), now=timezone.now()) == 1
+
+
+def read_summary():
+    run_pending("digest-delivery")
+    [summary] = mail.outbox
+    return summary
+
+
+def wines_in(summary):
+    return set(re.findall(r"Barolo|Chablis|Malbec", summary.body))
+
+
+def test_a_summary_has_only_the_wines_of_a_search_as_it_is_now():
+    subscriber("daily")
+    wines = list_wines(chablis=3, malbec=2)
+    alert = watch("", 50)
+    reduce(wines, chablis=25, malbec=40)
+    assert emails() == []
+
+    edit(alert, search=SavedSearch("malbec"))
+    assert emails() == []
+    create_summary()
+    assert wines_in(read_summary()) == {"Malbec"}
+    assert Digest.objects.get().facts["fired_count"] == 2
+
+
+def test_a_summary_that_waits_for_the_mail_server_no_longer_counts_the_wines_of_an_edited_search(monkeypatch):
+    monkeypatch.setattr(surplus, "NOTIFICATIONS_PER_SUMMARY", 4)
+    subscriber("daily")
+    wines = list_wines(barolo=5, chablis=6)
+    alert = watch("chablis", 50)
+    watch("barolo", 50)
+    reduce(wines, barolo=40, chablis=25)
+    assert emails() == []
+    create_summary()
+    assert Digest.objects.get().facts["fired_count"] == 11
+
+    edit(alert, search=SavedSearch("rioja"))
+    assert wines_in(read_summary()) == {"Barolo"}
+    assert Digest.objects.get().facts["fired_count"] == 5
+
+
+def test_the_weekly_digest_does_not_repeat_what_a_search_had_emailed_before_its_edit():
+    wines = list_wines(chablis=1, malbec=1)
+    alert = watch("", 50)
+    reduce(wines, chablis=25, malbec=40)
+    emails()
+    edit(alert, search=SavedSearch("malbec"))
+    emails()
+
+    later = timezone.now() + timedelta(minutes=1)
+    assert digests.make(slot=later, now=later) == 1
+    assert [line["name"] for line in Digest.objects.get().facts["fired"]] == ["Malbec 2000"]
