@@ -149,6 +149,9 @@ PAGE_MISSING_NOTICE = timedelta(days=14)  # the user gets an email when a bottle
 # --- Alerts -----------------------------------------------------------------------------------------------------------
 
 ALERTS_PER_USER = 5_000  # the most alerts that one user can have
+# The most saved searches of one user, not counting wishes. Each can cover every wine of a sale, and the prices behind
+# that sale wait for it. Users who have more keep them.
+SEARCHES_PER_USER = 100
 # An alert reports a wine whose best price is this far below its usual price, or below the last email.
 ALERT_FURTHER_FALL = Decimal("0.05")
 # How long a deleted alert and its log can be restored.
@@ -246,6 +249,7 @@ ACTION_RATES = {
     "visitor-alert": "30/h/ip,5/h/key",  # sends an email to the address that a visitor typed
     "alert-add": "10/m/user,60/h/user",  # fetches a page from an external server
     "alert-adding": "20/m/user",
+    "alert-search": "30/m/user,300/h/user",  # each search is compared with all wines
     "alert-edit": "60/m/user",
     "alert-pause": "60/m/user",
     "alert-resume": "60/m/user",

@@ -120,7 +120,9 @@ def alerts_covering(wine_ids: set[str]) -> Cover:
         any_search = run(HAS_SEARCHES, [])
     alike = {}
     edit_counts: dict[int, int] = {}
-    for ids, wine_id, vintage_name, similar_ids, edit_count in for_any_vintage.fetchall() + with_similar_wines.fetchall():
+    for ids, wine_id, vintage_name, similar_ids, edit_count in (
+        for_any_vintage.fetchall() + with_similar_wines.fetchall()
+    ):
         alike[Alert(pk=ids[0], wine_id=wine_id, vintage_name=vintage_name, similar_wine_ids=similar_ids)] = ids
         for alert_id in ids:
             edit_counts.setdefault(alert_id, edit_count)  # the earlier one, if both statements have it

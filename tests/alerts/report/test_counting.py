@@ -23,7 +23,9 @@ def test_the_count_is_that_of_the_remaining_alerts_wines_in_whichever_parts_they
         for remaining in map(set, combinations(ALERT_IDS, size)):
             expected = sum(1 for alert_ids in finders.values() if remaining.intersection(alert_ids))
             assert 60 - counting.count_dropped(groups, remaining) == expected
-            assert counting.count_unnamed([by_alert[pk] for pk in remaining], named=10, when_written=50) == expected - 10
+            assert (
+                counting.count_unnamed([by_alert[pk] for pk in remaining], named=10, when_written=50) == expected - 10
+            )
 
 
 def test_a_named_wine_that_is_no_longer_reduced_is_not_counted_instead():

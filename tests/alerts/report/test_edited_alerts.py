@@ -158,7 +158,9 @@ def test_an_email_that_the_mail_server_refuses_during_the_edit_is_not_sent_later
 
 
 @pytest.mark.parametrize("subscription", ["alert-matching", "search-alerts"])
-def test_a_search_that_is_edited_while_matching_waits_for_its_lock_gets_none_of_its_old_wines(subscription, monkeypatch):
+def test_a_search_that_is_edited_while_matching_waits_for_its_lock_gets_none_of_its_old_wines(
+    subscription, monkeypatch
+):
     alert = watch("", 50)
     emails()
     wines = {"chablis": [bottle("Chablis")], "malbec": [bottle("Malbec")]}

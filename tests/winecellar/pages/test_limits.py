@@ -143,7 +143,7 @@ def test_a_script_that_creates_alerts_is_stopped_and_others_are_not(settings: An
 
 
 @pytest.mark.parametrize(
-    "name", ["wine", "alert-delete", "alert-restore", "channel-add", "channel-action", "feed-open"]
+    "name", ["wine", "alert-search", "alert-delete", "alert-restore", "channel-add", "channel-action", "feed-open"]
 )
 def test_what_stores_rows_or_sends_something_has_a_rate_that_no_person_reaches(name: str) -> None:
     amount, duration, per = settings.ACTION_RATES[name].split(",")[0].split("/")

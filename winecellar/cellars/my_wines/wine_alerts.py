@@ -45,7 +45,8 @@ def rename_wishes(cellar: Cellar, renames: Iterable[tuple[Iterable[Named], Named
         colour = read_category(wish.category).colour
         namesakes = by_tag[make_name_tag(wish.name, wish.producer)]
         if to := next((new for old, new in namesakes if not is_other_colour(old.colour, colour)), None):
-            with suppress(Alert.DoesNotExist):
+            # A name such as “Barolo” makes the wish a search, of which its owner may have too many.
+            with suppress(Alert.DoesNotExist, services.AlertRefusedError):
                 _rename(alert, to, now)
                 if not _is_for(wish, to):
                     renamed.append(alert)
