@@ -1,9 +1,10 @@
 """Measures what saved searches add to the cost of a price, and how long their emails take, with real processes.
 
-    python -m tests.benchmarks.searches   0, 10,000 and 100,000 searches; about twelve minutes
+    python -m tests.benchmarks.searches   0, 10,000 and 100,000 searches; about fifteen minutes
 
 Prices arrive at the promised 52 a second. First, no search can match them. Then some searches that do match are added.
-Last, on a new site, one search finds all of 100,000 wines (broad_search.py).
+Last, each on a new site, one search finds all of 100,000 wines (broad_search.py), and a sale meets many broad searches
+(broad_sale.py).
 """
 
 from __future__ import annotations
@@ -13,8 +14,9 @@ import signal
 import sys
 from collections.abc import Sequence
 
-from tests.benchmarks import broad_search, server, site, traffic
+from tests.benchmarks import broad_sale, broad_search, server, site, traffic
 from tests.benchmarks.traffic import PER_SECOND, RunningSite, summarize
+from winecellar.default_settings import SEARCHES_PER_USER
 
 FILL = "tests.benchmarks.searches_fill"
 SENT = "SELECT event_id, extract(epoch FROM settled_at)::float8 FROM alerts_notification WHERE state = 'sent'"
@@ -70,14 +72,18 @@ def main() -> None:
     parser.add_argument("--searches", type=int, nargs="+", default=[10_000, 100_000], help="ascending numbers")
     parser.add_argument("--seconds", type=float, default=30, help="of prices for each number")
     parser.add_argument("--wines", type=int, default=100_000, help="that the broad search finds")
-    parser.add_argument("--only", choices=["many", "broad"], help="many searches that find little, or the broad one")
+    parser.add_argument("--broad-searches", type=int, default=SEARCHES_PER_USER, help="that the sale meets")
+    parser.add_argument("--workers", type=int, default=1, help="during the sale")
+    parser.add_argument("--only", choices=["many", "broad", "sale"], help="one of the three parts")
     options = parser.parse_args()
     with server.running():
         try:
-            if options.only != "broad":
+            if options.only in (None, "many"):
                 run(options.searches, seconds=options.seconds)
-            if options.only != "many":
+            if options.only in (None, "broad"):
                 broad_search.run(options.wines)
+            if options.only in (None, "sale"):
+                broad_sale.run(options.broad_searches, workers=options.workers)
         finally:
             server.drop(site.DATABASE)
 

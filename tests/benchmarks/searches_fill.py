@@ -19,6 +19,7 @@ from alerts.models import Alert, SearchKey
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from pricing.models import Wine
+from tests.benchmarks.broad_sale import COLLECTOR, SALE_PRICE
 from tests.benchmarks.broad_search import SEARCHER
 from tests.helpers.searches.many_wines import copy_wine
 from winecellar.accounts.models import User
@@ -55,6 +56,21 @@ def add_others(count: int) -> None:
         search = SavedSearch(text).to_json()
         user = users[number % len(users)]
         alerts.append(Alert(user=user, search=search, kind=kind, target=target, state=Alert.State.ARMED))
+    _store_checked(alerts)
+
+
+def add_collector(count: int) -> None:
+    """Adds a user with searches for every wine, each with another price between the sale's and the usual one."""
+    user = User.objects.create_user(COLLECTOR, confirmed=True, name="C")
+    alerts = []
+    for number in range(count):
+        target = Decimal(SALE_PRICE) + Decimal(number) / 100
+        alerts.append(Alert(user=user, search=SavedSearch().to_json(), target=target, state=Alert.State.ARMED))
+    _store_checked(alerts)
+
+
+def _store_checked(alerts: list[Alert]) -> None:
+    """Stores searches as they are after a check that has found nothing."""
     Alert.objects.bulk_create(alerts, batch_size=5_000)
     SearchKey.objects.bulk_create((key for alert in alerts for key in make_keys(alert)), batch_size=5_000)
 
@@ -87,5 +103,6 @@ if __name__ == "__main__":
         "matching": add_matching,
         "copies": add_copies,
         "broad": add_broad,
+        "collector": add_collector,
     }
     print(json.dumps(steps[sys.argv[1]](*map(int, sys.argv[2:]))), flush=True)
