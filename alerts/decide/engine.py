@@ -20,7 +20,7 @@ from alerts.decide.inputs import RepeatRules, WineMemory
 from alerts.decide.loading import drop_decided, load_market, load_past
 from alerts.decide.market import WineMarket
 from alerts.decide.memories import MemoryWriter, delete_other_matches
-from alerts.decide.store import DecisionWriter, NewNotification
+from alerts.decide.store import DecisionWriter, FindWait, NewNotification
 from alerts.decide.triggers import Occasion, Trigger
 from alerts.decide.watches import Watch, load_watches
 from jobs.lib.database import pipelined
@@ -38,6 +38,7 @@ def decide_on_alerts(
     triggers: Sequence[Trigger],
     *,
     now: datetime,
+    find_wait: FindWait,
     edit_counts: Mapping[int, int] | None = None,
 ) -> list[NewNotification]:
     """Saves the decisions, and returns the notifications to report. The IDs must be in order.
@@ -53,7 +54,8 @@ def decide_on_alerts(
         for locked in lock_alerts(alert_ids, now=now, created_since=first_lapse):
             for alerts in _split_by_pairs(_drop_edited(locked, edit_counts or {}), wines):
                 wine_ids = {wine_id for alert in alerts for wine_id in alert.wine_ids(wines)}
-                notifications += _decide_on_chunk(alerts, wines, load_market(wine_ids, triggers, now=now))
+                market = load_market(wine_ids, triggers, now=now)
+                notifications += _decide_on_chunk(alerts, wines, market, find_wait)
     return notifications
 
 
@@ -79,8 +81,10 @@ def _split_by_pairs(alerts: Sequence[LockedAlert], wines: AlertWines) -> Iterato
         yield chunk
 
 
-def _decide_on_chunk(alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket) -> list[NewNotification]:
-    decisions, memories, rules = DecisionWriter(market), MemoryWriter(market.now), load_repeat_rules()
+def _decide_on_chunk(
+    alerts: Sequence[LockedAlert], wines: AlertWines, market: WineMarket, find_wait: FindWait
+) -> list[NewNotification]:
+    decisions, memories, rules = DecisionWriter(market, find_wait), MemoryWriter(market.now), load_repeat_rules()
     _prepare_matches(alerts, wines, market, memories)
     watches = load_watches(alerts, wines, market)
     load_past(market, {watch.viewpoint for watch in watches if watch.needs_past(market)})

@@ -7,6 +7,8 @@ server locks and writes one chunk while the next is decided.
 
 from __future__ import annotations
 
+from collections import defaultdict
+from collections.abc import Callable
 from datetime import datetime
 from functools import cache
 from typing import Any, NamedTuple
@@ -36,14 +38,16 @@ NOTIFICATIONS = """
 WITH notification AS (
 INSERT INTO alerts_notification (alert_id, event_id, state, currency, old_price, new_price, target, reason,
                                  merchant_name, occurred_at, created_at, was_fired, previous_price, previous_at,
-                                 offer, vintage_id, is_found_wine, sort_owner_id, sort_wine_id)
+                                 offer, vintage_id, is_found_wine, awaited_merchant_id, report_after,
+                                 sort_owner_id, sort_wine_id)
 SELECT alert_id, event_id, 'queued', currency, old_price, price, target, reason, merchant_name, occurred_at, %(now)s,
        was_fired, previous_price, previous_at, offer, vintage_id, is_found_wine IS TRUE,
+       coalesce(wait ->> 'merchant_id', ''), (wait ->> 'report_after')::timestamptz,
        own.user_id, coalesce(vintage_id, own.wine_id)
 FROM jsonb_to_recordset(%(decisions)s::jsonb) AS decision (
     alerts bigint[], event_id text, old_price numeric, price numeric, reason text,
     merchant_name text, occurred_at timestamptz, was_fired boolean, previous_price numeric, previous_at timestamptz,
-    offer jsonb, vintage_id text, is_found_wine boolean),
+    offer jsonb, vintage_id text, is_found_wine boolean, wait jsonb),
     unnest(decision.alerts) AS alert_id,
     LATERAL (SELECT currency, target, user_id, wine_id FROM alerts_alert WHERE id = alert_id OFFSET 0) own
 RETURNING id, alert_id, event_id, sort_owner_id)
@@ -61,23 +65,45 @@ class NewsOrigin(NamedTuple):
     merchant_id: str
 
 
+class NewsContext(NamedTuple):
+    """What decides whether a notification waits.
+
+    `other_email_at` is when its alert, if that is a search, last reported another wine.
+    """
+
+    origin: NewsOrigin
+    is_alert_pending: bool
+    other_email_at: datetime | None
+
+
+class ReportWait(NamedTuple):
+    """The merchant for whose whole list a notification waits, and the earliest time of its report."""
+
+    merchant_id: str
+    report_after: datetime
+
+
+# A notification is stored with its wait, since adding that later would cost more than storing it.
+FindWait = Callable[[NewsContext], ReportWait | None]
+
+
 class NewNotification(NamedTuple):
-    """A notification to report. `other_email_at` is when its alert, if that is a search, last reported another wine."""
+    """A notification to report. One without a `wait` is reported at once."""
 
     id: int
     alert_id: int
     event_id: str
     user_id: int
     origin: NewsOrigin
-    is_alert_pending: bool = False
-    other_email_at: datetime | None = None
+    wait: ReportWait | None
 
 
 class DecisionWriter:
     """Collects and writes the decisions of one chunk. Alerts with the same decision share a row in the statements."""
 
-    def __init__(self, market: WineMarket) -> None:
+    def __init__(self, market: WineMarket, find_wait: FindWait) -> None:
         self._market = market
+        self._find_wait = find_wait
         # Each table gets rows of its own: writing and parsing their JSON is a large part of the work.
         self._decisions: SharedRows = {}
         self._notifications: SharedRows = {}
@@ -176,18 +202,26 @@ class DecisionWriter:
 
         for row in self._notifications.values():
             row["offer"] = as_json(*row["offer"])
-        values = {"now": now, "decisions": dumps(list(self._notifications.values()))}
+        return self._write_notifications()
+
+    def _write_notifications(self) -> list[NewNotification]:
+        waits: dict[tuple[int, str], ReportWait | None] = {}  # by alert and event
+        rows = []
+        for row in self._notifications.values():
+            origin = self._origins[row["event_id"]]
+            by_wait: dict[ReportWait | None, list[int]] = defaultdict(list)
+            for alert_id in row["alerts"]:
+                news = NewsContext(origin, alert_id in self._pending, self._other_emails.get(alert_id))
+                wait = self._find_wait(news)
+                waits[alert_id, row["event_id"]] = wait
+                by_wait[wait].append(alert_id)
+            for wait, alert_ids in by_wait.items():
+                rows.append(row | {"alerts": alert_ids, "wait": wait})
+
+        stored = run(NOTIFICATIONS, {"now": self._market.now, "decisions": dumps(rows)}, keep_plan=False).fetchall()
         return [
-            NewNotification(
-                id=pk,
-                alert_id=alert_id,
-                event_id=event_id,
-                user_id=user_id,
-                origin=self._origins[event_id],
-                is_alert_pending=alert_id in self._pending,
-                other_email_at=self._other_emails.get(alert_id),
-            )
-            for pk, alert_id, event_id, user_id in run(NOTIFICATIONS, values, keep_plan=False).fetchall()
+            NewNotification(pk, alert_id, event_id, user_id, self._origins[event_id], waits[alert_id, event_id])
+            for pk, alert_id, event_id, user_id in stored
         ]
 
 

@@ -18,7 +18,7 @@ from alerts.decide.candidates import find_alerts
 from alerts.decide.engine import decide_on_alerts
 from alerts.decide.triggers import Trigger, read_trigger
 from alerts.report.commands import EventAttributes
-from alerts.report.gathering import report_new
+from alerts.report.gathering import WaitRule, report_new
 from alerts.report.waiting import request_all_reports, request_unfinished_reports
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
@@ -44,11 +44,14 @@ def _decide_and_report(messages: Sequence[Message], now: datetime) -> None:
     changed_wine_ids = {trigger.wine_id for trigger in triggers if trigger.alert_id is None}
     changed_alert_ids = {trigger.alert_id for trigger in triggers if trigger.alert_id is not None}
     alert_ids = find_alerts(changed_wine_ids, named=[*changed_alert_ids, *cover.by_alert])
-    notifications = decide_on_alerts(alert_ids, cover.by_alert, triggers, now=now, edit_counts=cover.edit_counts)
 
     attributes = {message.event_id: message.attributes for message in messages}
     single_ids = {trigger.event_id for trigger in triggers if _is_single(trigger, cover, attributes)}
-    report_new(notifications, attributes, single_ids=single_ids, now=now)
+    find_wait = WaitRule(now, single_ids).find_wait
+    notifications = decide_on_alerts(
+        alert_ids, cover.by_alert, triggers, now=now, find_wait=find_wait, edit_counts=cover.edit_counts
+    )
+    report_new(notifications, attributes)
     if changed_alert_ids & cover.by_alert.keys():  # their news has waited for this check
         request_all_reports()
 

@@ -13,7 +13,7 @@ from alerts.cover.wines import AlertWines
 from alerts.decide.engine import decide_on_alerts
 from alerts.decide.triggers import Occasion, Trigger
 from alerts.models import Alert, AlertMatch
-from alerts.report.gathering import let_wait
+from alerts.report.gathering import WaitRule, pause_those_of, request_reports_of
 from jobs.messages import new_event_id
 
 MATCHES_AT_ONCE = 2_000
@@ -28,9 +28,15 @@ def decide_and_report(
     edit_counts: Mapping[int, int] | None = None,
 ) -> None:
     """Evaluates the alerts in `wines` for these triggers. What they find waits for the rest of its list."""
-    if wines:
-        notifications = decide_on_alerts(sorted(wines), wines, triggers, now=now, edit_counts=edit_counts)
-        let_wait(notifications, now=now, paused_user_id=paused_user_id)
+    if not wines:
+        return
+    find_wait = WaitRule(now).find_wait
+    notifications = decide_on_alerts(
+        sorted(wines), wines, triggers, now=now, find_wait=find_wait, edit_counts=edit_counts
+    )
+    if paused_user_id is not None:
+        pause_those_of(paused_user_id, notifications, now=now)
+    request_reports_of(notifications)
 
 
 def recheck(wines: AlertWines, occasion: Occasion, *, now: datetime, paused_user_id: int | None = None) -> None:

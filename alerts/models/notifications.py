@@ -131,7 +131,7 @@ class Notification(models.Model):
         indexes = (
             # Pages show the number of unread notifications.
             models.Index(name="alerts_notification_unread", fields=["alert"], condition=Q(read_at=None)),
-            # Remove after 0.10.0: 0.9.0 reads this index.
+            # An edit deletes those of its alert that wait for a report.
             models.Index(name="alerts_notification_waiting", fields=["alert"], condition=Q(report_after__isnull=False)),
             # Reports find the alerts that are due, and then take each owner's wines in order (report/store.py).
             models.Index(

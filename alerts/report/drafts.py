@@ -17,7 +17,7 @@ from alerts.report.commands import PersonsReport, load_attributes, publish_repor
 from alerts.report.store import ReportCounts, ReportPart
 from alerts.report.unfinished import find_partly_matched
 
-PART_SIZE = 1_000  # notifications
+PART_SIZE = 2_500  # notifications. Each part also loads those that its draft has chosen so far
 ROWS_AT_ONCE = 1_000  # of new drafts, and the rest of the last one's part
 DRAFTS_PER_QUERY = 50
 

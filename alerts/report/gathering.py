@@ -4,46 +4,60 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Container, Iterable, Sequence
+from dataclasses import dataclass
 from datetime import datetime
 
-from alerts.decide.store import NewNotification
+from alerts.decide.store import NewNotification, NewsContext, ReportWait
 from alerts.models import Notification
 from alerts.report import waiting
 from alerts.report.commands import EventAttributes, PersonsReport, publish_reports
 
 
-def report_new(
-    notifications: Iterable[NewNotification], attributes: EventAttributes, *, single_ids: Container[str], now: datetime
-) -> None:
-    """Reports the notifications of the events in `single_ids`, each of which is about one wine. The others wait."""
+@dataclass(frozen=True)
+class WaitRule:
+    """Says whether a new notification waits for a report. Each of the events in `single_ids` is about one wine."""
+
+    now: datetime
+    single_ids: Container[str] = ()
+
+    def find_wait(self, news: NewsContext) -> ReportWait | None:
+        if news.is_alert_pending:
+            return ReportWait(waiting.NO_MERCHANT, self.now)
+        merchant_id = news.origin.merchant_id or waiting.NO_MERCHANT
+        if news.other_email_at is not None and self.now - news.other_email_at < waiting.PAUSE:
+            return ReportWait(merchant_id, self.now + waiting.PAUSE)
+        if news.origin.event_id in self.single_ids:
+            return None
+        return ReportWait(merchant_id, self.now)
+
+
+def report_new(notifications: Iterable[NewNotification], attributes: EventAttributes) -> None:
+    """Reports the notifications that do not wait, each with its owner's others of that event. Asks for the rest."""
     together: dict[tuple[int, str], list[NewNotification]] = defaultdict(list)
     for notification in notifications:
         together[notification.user_id, notification.origin.event_id].append(notification)
-    reports, later = [], []
-    for (user_id, event_id), of_person in together.items():
-        if event_id in single_ids and not all(each.is_alert_pending or _pauses(each, now) for each in of_person):
-            reports.append(PersonsReport(user_id, of_person, is_list=False))
-        else:
+
+    reports = []
+    joining_ids = []
+    later = []
+    for (user_id, _), of_person in together.items():
+        if all(each.wait for each in of_person):
             later += of_person
+        else:
+            reports.append(PersonsReport(user_id, of_person, is_list=False))
+            joining_ids += [each.id for each in of_person if each.wait]
+
+    if joining_ids:
+        Notification.objects.filter(pk__in=joining_ids).update(awaited_merchant_id="", report_after=None)
     publish_reports(reports, attributes)
-    let_wait(later, now=now)
+    request_reports_of(later)
 
 
-def let_wait(notifications: Sequence[NewNotification], *, now: datetime, paused_user_id: int | None = None) -> None:
-    """Lets notifications wait for the rest of their list, and asks for its report.
-
-    Those of `paused_user_id` pause, because the caller has more for that person.
-    """
-    alike: dict[tuple[str, datetime], list[int]] = defaultdict(list)
-    for each in notifications:
-        merchant_id = "" if each.is_alert_pending else each.origin.merchant_id
-        is_paused = each.user_id == paused_user_id or _pauses(each, now)
-        report_after = now + waiting.PAUSE if is_paused else now
-        alike[merchant_id or waiting.NO_MERCHANT, report_after].append(each.id)
-    for (merchant_id, report_after), ids in alike.items():
-        Notification.objects.filter(pk__in=ids).update(awaited_merchant_id=merchant_id, report_after=report_after)
-    waiting.request_reports({merchant_id for merchant_id, _ in alike})
+def request_reports_of(notifications: Iterable[NewNotification]) -> None:
+    waiting.request_reports({each.wait.merchant_id for each in notifications if each.wait})
 
 
-def _pauses(notification: NewNotification, now: datetime) -> bool:
-    return notification.other_email_at is not None and now - notification.other_email_at < waiting.PAUSE
+def pause_those_of(user_id: int, notifications: Sequence[NewNotification], *, now: datetime) -> None:
+    """Lets a person's waiting notifications pause, because the caller has more for that person."""
+    ids = [each.id for each in notifications if each.user_id == user_id]
+    Notification.objects.filter(pk__in=ids).update(report_after=now + waiting.PAUSE)
