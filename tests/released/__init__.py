@@ -14,6 +14,7 @@ RELEASES = [
     "fd18c854",
     "ae1b4f3a",
     "7e3a12c6",
+    "dd5524d2",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

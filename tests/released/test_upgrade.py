@@ -78,7 +78,9 @@ BOB = "bob@mailbox.example"
 CHARLIE = "charlie@mailbox.example"
 INES = "ines@mailbox.example"
 JONAS = "jonas@mailbox.example"
+MEI = "mei@mailbox.example"
 NOOR = "noor@mailbox.example"
+THABO = "thabo@mailbox.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
@@ -819,3 +821,46 @@ def test_its_waiting_price_gives_a_third_email_when_the_list_answers(upgraded: V
     assert sorted(offers.values_list("price_usd", flat=True)) == [30, 42, 66]
     assert not Delivery.objects.exists()
     assert not ListWait.objects.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_seven_waiting_deliveries_finish_the_half_drafted_report_and_give_three_emails(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 7
+    while run_pending(delayed=True):
+        pass
+
+    emails = {email.to[0]: email for email in mail.outbox}
+    assert (len(mail.outbox), emails.keys()) == (3, {CHARLIE, JONAS, MEI})
+    assert "$66.00" in emails[CHARLIE].subject
+    assert emails[JONAS].subject.endswith("$11.00, and 1 more wine")
+    assert emails[MEI].subject.endswith("$11.00, and 399 more wines")
+    assert "$13.00" in emails[JONAS].body
+    assert "$13.00" in emails[MEI].body
+
+
+@pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_waiting_prices_give_two_more_emails_when_the_list_answers(upgraded: Values, quayside: Shop) -> None:
+    products = [
+        listed_product(401, 42),
+        listed_product(402, 24),
+        listed_product(403, 60, in_stock=False),
+        listed_product(404, 66),
+    ]
+    quayside.shows(
+        f"{LIST}&catalog_visibility=catalog", json.dumps(products).encode(), headers={"X-WP-TotalPages": "1"}
+    )
+
+    assert collect_emails() == [(CHARLIE, "$66"), (INES, "$42"), (JONAS, "$11"), (MEI, "$11"), (THABO, "$24")]
+
+
+@pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_after_half_an_hour_without_its_list_only_the_price_with_a_known_rate_is_emailed(
+    upgraded: Values, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    collect_emails()
+    set_clock(monkeypatch, timezone.now() + timedelta(minutes=31))
+    run_job("due-sources")
+    assert collect_emails() == [(INES, "$42")]
