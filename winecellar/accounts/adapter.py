@@ -140,6 +140,8 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
         message: str | None = None,
     ) -> None:
         """Shows our text for allauth's template, and nothing if there is none."""
+        if request.resolver_match and request.resolver_match.url_name == "account_reset_password_from_key":
+            return  # the page that follows says what has happened
         if message is None:
             message = labels.MESSAGES.get(message_template or "", "").format(**(message_context or {}))
         if message:

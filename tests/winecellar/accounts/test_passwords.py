@@ -43,6 +43,7 @@ def test_an_emailed_link_resets_the_password_and_the_owner_is_notified(alice: Us
     browser = Client()
     response = browser.post(form_behind(browser, link_in(message)), {"password1": NEW}, follow=True)
     assert "You’re signed out on all devices." in page(response).words
+    assert page(response).words.count("You’re signed out") == 1
     assert "a link to your cellar, turn them on again" in page(response).words
     alice.refresh_from_db()
     assert alice.check_password(NEW)
