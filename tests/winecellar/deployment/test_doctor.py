@@ -6,6 +6,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from datetime import timedelta
+from importlib.metadata import version
 from io import StringIO
 from pathlib import Path
 from typing import Any
@@ -442,3 +443,12 @@ def test_the_command_prints_text_or_json_and_changes_nothing(well: None) -> None
         call_command("doctor", stdout=out, no_color=True)
     assert ended.value.code == 1
     assert re.search(r"→ Run \S+ \S+/manage.py serve$", out.getvalue(), re.MULTILINE)
+
+
+def test_the_exact_versions_of_postgres_and_django_are_shown(db: None) -> None:
+    with connection.cursor() as cursor:
+        [(server_version,)] = cursor.execute("SHOW server_version").fetchall()
+    [postgres] = database.check_version()
+    assert postgres.message == f"Postgres {server_version.split()[0]}"
+    [others] = environment.check_versions()
+    assert f"Django {version('django')}," in others.message

@@ -34,6 +34,7 @@ WITHOUT_DATABASE: tuple[Check, ...] = (
     environment.check_settings_file,
     environment.check_settings,
     environment.check_paths,
+    environment.check_versions,
     environment.check_packages,
     site.check_site_url,
     proxy.check_proxy,

@@ -32,13 +32,13 @@ def get_setting(name: str) -> str:
 
 
 def check_version() -> Iterator[Finding]:
-    major = int(get_setting("server_version_num")) // 10_000
+    major, minor = divmod(int(get_setting("server_version_num")), 10_000)
     if major < OLDEST_MAJOR:
-        message = f"Postgres {major} is not supported."
+        message = f"Postgres {major}.{minor} is not supported."
         remedy = f"Upgrade to {OLDEST_MAJOR} or later (docs/hosting/upgrade-postgres.md)."
         yield fail("database-version", message, remedy)
     else:
-        yield ok("database-version", f"Postgres {major}")
+        yield ok("database-version", f"Postgres {major}.{minor}")
 
 
 def check_encoding() -> Iterator[Finding]:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+import platform
 import re
 from collections.abc import Iterator
 from importlib.metadata import PackageNotFoundError, version
 
+import django
 from django.conf import settings
 from django.core import checks
 
@@ -85,9 +87,14 @@ def _check_path(name: str, path: str) -> Iterator[Finding]:
         yield warn("paths", message, "Write the path without variables. ~ stands for your home folder.")
 
 
+def check_versions() -> Iterator[Finding]:
+    python = platform.python_version()
+    yield ok("versions", f"Winecellar {__version__}, Django {django.get_version()}, Python {python}")
+
+
 def check_packages() -> Iterator[Finding]:
     if not embedded_postgres.is_checkout():
-        yield ok("packages", f"not compared: pip has chosen the versions for winecellar {__version__}")
+        yield ok("packages", "not compared, since pip has chosen them. Upgrade them monthly (docs/hosting/upgrade.md)")
         return
     pins = settings.BASE_DIR / "requirements.txt"
     if not pins.exists():
