@@ -13,6 +13,8 @@ from tests import ROOT
 UV = Path(sys.executable).with_name("uv")
 TESTED = "requirements/dev.txt"
 DEPLOYED = "requirements.txt"
+DEMO = "requirements/demo.txt"
+LABELS = "requirements-labels.txt"
 DJANGO_6 = "requirements/django-6.1.txt"
 DEPLOYED_EXTRAS = ["--extra=channels", "--extra=stripe", "--extra=tracing"]
 # What each file pins. The first one decides which versions the others take, so that we ship what we test. The extra
@@ -20,8 +22,8 @@ DEPLOYED_EXTRAS = ["--extra=channels", "--extra=stripe", "--extra=tracing"]
 FILES = {
     TESTED: ["pyproject.toml", *DEPLOYED_EXTRAS, "--extra=demo", "--group=dev"],
     DEPLOYED: ["pyproject.toml", *DEPLOYED_EXTRAS],
-    "requirements/demo.txt": ["pyproject.toml", "--extra=demo"],
-    "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
+    DEMO: ["pyproject.toml", "--extra=demo"],
+    LABELS: ["pyproject.toml", "--extra=labels"],
     "requirements/uv.txt": ["--group=install"],
     DJANGO_6: ["--group=django-6", "--no-deps"],
 }
@@ -39,12 +41,13 @@ def compile_pins(name: str, to: Path, *, as_tested: bool = False) -> None:
 
 
 def outdated() -> list[str]:
-    """Returns a line for each deployed pin that `main` would raise. Raises CalledProcessError without an index."""
+    """Returns a line for each pin of a site that `main` would raise. Raises CalledProcessError without an index."""
     with TemporaryDirectory() as folder:
-        newest = Path(folder) / "pins.txt"
-        compile_pins(TESTED, newest)  # a test tool may hold a deployed package back
-        new = read_pins(newest)
-    old = read_pins(ROOT / DEPLOYED)
+        labels, tested = Path(folder) / "labels.txt", Path(folder) / "tested.txt"
+        compile_pins(LABELS, labels)
+        compile_pins(TESTED, tested)
+        new = read_pins(labels) | read_pins(tested)  # a test tool may hold a deployed package back
+    old = read_pins(ROOT / LABELS) | read_pins(ROOT / DEMO) | read_pins(ROOT / DEPLOYED)
     return [f"{name} {old[name]} → {version}" for name, version in new.items() if old.get(name, version) != version]
 
 
