@@ -96,7 +96,7 @@ def command(redrive_id: int) -> NewMessage:
 def resume_abandoned() -> None:
     """Publishes a command for each redrive that has not ended and has none. Call it in a transaction.
 
-    An operator may have discarded the command, and a worker of 0.5.0 dropped it if a replica lacked the redrive.
+    An operator may have discarded the command, and some stored redrives have lost theirs.
     """
     for redrive_id in store.find_abandoned(RUN_REDRIVE):
         publish([command(redrive_id)])
