@@ -87,7 +87,7 @@ def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[No
 
 
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
-    """Withdraws those of the notifications whose alert was edited, paused, snoozed or deleted before anything was sent."""
+    """Withdraws those of the unsent notifications whose alert was edited, paused, snoozed or deleted."""
     is_off = Q(alert__state=Alert.State.PAUSED) | Q(alert__deleted_at__isnull=False)
     is_off |= Q(alert__snoozed_until__gt=now) | IS_OUTDATED
     queued = Notification.objects.filter(is_off, pk__in=ids, state=Notification.State.QUEUED, open_attempts=0)

@@ -13,7 +13,7 @@ from django.db.models import Count, Q
 from django.utils import timezone
 
 from alerts import labels
-from alerts.cover.searches import list_covered, save_keys, searches_covering
+from alerts.cover.searches import CoveringSearches, list_covered, save_keys, searches_covering
 from alerts.decide.memories import MemoryWriter
 from alerts.decide.triggers import Occasion, Trigger, read_trigger
 from alerts.eligibility import has_confirmed_address
@@ -51,9 +51,10 @@ def match_wines(messages: Sequence[Message]) -> None:
 
 def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
     now = timezone.now()
-    wines, edit_counts = {}, {}
+    covering = CoveringSearches(wines={}, edit_counts={})
     if of_wines and SearchKey.objects.exists():
-        wines, edit_counts = searches_covering({each.key for each in of_wines})
+        covering = searches_covering({each.key for each in of_wines})
+    wines, edit_counts = covering
     checked_ids = {command.number("alert_id") for command in checks}
     active_ids = _lock_active(wines.keys() | checked_ids, now) if checks else set()
     covered_ids = set().union(*wines.values())

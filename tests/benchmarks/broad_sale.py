@@ -1,4 +1,4 @@
-"""Measures what a sale costs that meets many broad searches, and how long it holds up another email. `searches` runs it.
+"""Measures what a sale costs that meets many broad searches, and how long another email waits. `searches` runs it.
 
 One person has searches that each cover every wine. A shop reduces 2,000 wines, and another shop then sends one price
 for somebody else. The same sale runs first without searches, and the difference in CPU time is that of the pairs.
