@@ -16,7 +16,6 @@ EMAIL_COLUMNS = {"id", "email", "name", "is_active", "time_zone", "currency", "c
 CONFIRMED_SQL = """EXISTS (
     SELECT FROM account_emailaddress address
     WHERE address.user_id = alert.user_id AND address."primary" AND address.verified OFFSET 0)"""
-IS_OUTDATED = Q(pk__lte=F("alert__last_outdated_id"))  # Notification.is_outdated
 
 
 def _condition(prefix: str, **lookups: object) -> Q:
@@ -50,13 +49,13 @@ def _can_be_emailed(prefix: str) -> Q:
 
 
 def is_still_wanted(now: datetime) -> Q:
-    """Selects notifications whose alert is still on and unchanged, and whose owner is still here."""
+    """Selects notifications whose alert is still on and asks for them, and whose owner is still here."""
     owner = has_confirmed_address("alert__user") & Q(alert__user__is_active=True)
     is_on = Q(alert__deleted_at__isnull=True) & ~Q(alert__state="paused")
     not_snoozed = Q(alert__snoozed_until__isnull=True) | Q(alert__snoozed_until__lte=now)
     not_snoozed &= Q(alert__snoozed_until_rise=False)
     not_expired = Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now)
-    return owner & is_on & not_snoozed & not_expired & ~IS_OUTDATED
+    return owner & is_on & not_snoozed & not_expired & Q(is_outdated=False)
 
 
 def with_owner(rows: QuerySet[Row], path: str) -> QuerySet[Row]:

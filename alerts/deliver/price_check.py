@@ -25,7 +25,6 @@ from alerts.decide.inputs import OfferNow, WineMemory
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.deliver.current_prices import CurrentPrices, read_terms
-from alerts.eligibility import IS_OUTDATED
 from alerts.models import Alert, ChannelDelivery, Notification
 from jobs.lib.database import fetch_tuples, run
 from jobs.messages import dumps
@@ -89,7 +88,7 @@ def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[No
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
     """Withdraws those of the unsent notifications whose alert was edited, paused, snoozed or deleted."""
     is_off = Q(alert__state=Alert.State.PAUSED) | Q(alert__deleted_at__isnull=False)
-    is_off |= Q(alert__snoozed_until__gt=now) | IS_OUTDATED
+    is_off |= Q(alert__snoozed_until__gt=now) | Q(is_outdated=True)
     queued = Notification.objects.filter(is_off, pk__in=ids, state=Notification.State.QUEUED, open_attempts=0)
     if rows := {row.pk: row for row in queued.select_related("alert")}:
         _check_again(rows, by_email=True, now=now)

@@ -8,7 +8,7 @@ class Migration(migrations.Migration):
 
     operations = [
         migrations.AddField("alert", "edit_count", models.IntegerField(db_default=0, default=0)),
-        migrations.AddField("alert", "last_outdated_id", models.BigIntegerField(db_default=0, default=0)),
+        migrations.AddField("notification", "is_outdated", models.BooleanField(db_default=False, default=False)),
         migrations.AddField("notification", "wine_groups", models.JSONField(null=True)),
         migrations.AddField("reportdraft", "wine_groups", models.JSONField(db_default=[], default=list)),
     ]

@@ -120,9 +120,6 @@ class Alert(BaseMemory):
     last_notified_at = models.DateTimeField(null=True)
     matched_email_at = models.DateTimeField(null=True, blank=True, help_text="The last email that its matches know of.")
     edit_count = models.IntegerField(default=0, db_default=0, help_text="How many edits have changed what it reports.")
-    last_outdated_id = models.BigIntegerField(
-        default=0, db_default=0, help_text="Its last notification from before such an edit."
-    )
 
     objects = models.Manager()
     live = LiveAlerts()

@@ -119,6 +119,9 @@ class Notification(models.Model):
     withdrawn = models.BooleanField(
         default=False, db_default=False, help_text="Whether nothing was sent, because the price had changed."
     )
+    is_outdated = models.BooleanField(
+        default=False, db_default=False, help_text="Whether an edit of its alert has taken it back."
+    )
     unsent_reason = models.CharField(
         max_length=200, blank=True, db_default="", help_text="Why there was no email, if the price had changed."
     )
@@ -171,11 +174,6 @@ class Notification(models.Model):
         wine = self.vintage or self.alert.wine
         assert wine is not None
         return wine
-
-    @property
-    def is_outdated(self) -> bool:
-        """Returns whether its alert has been edited since. The check of that alert reports what still holds."""
-        return self.pk <= self.alert.last_outdated_id
 
     @property
     def facts(self) -> OfferFacts:

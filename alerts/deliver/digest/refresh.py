@@ -20,7 +20,6 @@ from alerts.deliver.digest import content, surplus
 from alerts.deliver.digest.news import CurrentNews
 from alerts.deliver.price_check import check_prices, find_met
 from alerts.deliver.same_offers import ReportedOffer, offer_of
-from alerts.eligibility import IS_OUTDATED
 from alerts.labels import chosen_price, describe_shop, name_with_size, price_history
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import find_drops, is_reduced
@@ -75,7 +74,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     # A collected notification with an open attempt may have been sent in another summary.
     available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
     # The price check withdraws an outdated one that is collected.
-    available = available.filter(~IS_OUTDATED | Q(state=COLLECTED))
+    available = available.filter(Q(is_outdated=False) | Q(state=COLLECTED))
     rows, surplus_counts = surplus.load_first(available)
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     decided_prices = {row.pk: row.new_price for row in rows}
@@ -224,7 +223,7 @@ def _refresh_fired(week: content.Week, digest: Digest, fired: FiredAlerts) -> co
 
     if week.surplus_count and not fired.alerts:
         surplus.collect_again(digest)
-    elif week.surplus_count and _select_notifications([week]).filter(IS_OUTDATED).exists():
+    elif week.surplus_count and _select_notifications([week]).filter(is_outdated=True).exists():
         week = replace(week, surplus_count=surplus.count_again(digest, listed_ids=fired.notifications))
     return fired.add_to(week)
 

@@ -12,7 +12,6 @@ from django.db.models.functions import Coalesce, RowNumber
 from django.utils import timezone
 
 from alerts.deliver.price_check import check_prices
-from alerts.eligibility import IS_OUTDATED
 from alerts.models import Alert, AlertMatch, Digest, Notification
 
 State = Notification.State
@@ -90,7 +89,7 @@ def _is_still_met() -> Q:
     wine = Coalesce(OuterRef("vintage"), OuterRef("alert__wine"))
     match = AlertMatch.objects.filter(alert=OuterRef("alert"), wine=wine, state=AlertMatch.State.FIRED)
     is_met = Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
-    return is_met & ~IS_OUTDATED
+    return is_met & Q(is_outdated=False)
 
 
 def _find_people_with_surplus(notifications: QuerySet[Notification]) -> list[int]:

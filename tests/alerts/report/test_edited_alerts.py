@@ -94,6 +94,12 @@ def summarize(sent):
     return sorted((sorted(names(email)), count(email)) for email in sent)
 
 
+def list_weekly_lines():
+    later = timezone.now() + timedelta(minutes=1)
+    assert digests.make(slot=later, now=later) == 1
+    return sorted(line["name"] for line in Digest.objects.get().facts["fired"])
+
+
 STAGES = [let_report_wait, draft_half, let_email_wait]
 
 
@@ -203,6 +209,19 @@ def test_an_alert_that_loses_its_other_wines_reports_only_its_own(stage, coverag
     assert email.subject.startswith("Barolo 2021 is £40.00 at")
 
 
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_ticked_wine_that_a_long_report_has_left_out_is_named_once_the_others_are_unticked(stage):
+    *dropped, kept, own = list_vintages(22)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[wine.pk for wine in (*dropped, kept)])
+    emails()
+    send_list({**dict.fromkeys(dropped, 25), kept: 39, own: 40})
+    stage()
+
+    edit(alert, similar_wine_ids=[kept.pk])
+    [email] = emails()
+    assert email.subject == "Barolo 2020 is £39.00, and 1 more wine"
+
+
 def test_an_alert_that_loses_wines_after_its_email_does_not_repeat_it():
     dropped, kept, own = list_vintages(3)
     alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk, kept.pk])
@@ -211,6 +230,52 @@ def test_an_alert_that_loses_wines_after_its_email_does_not_repeat_it():
 
     edit(alert, similar_wine_ids=[kept.pk])
     assert emails() == []
+
+
+@pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
+def test_unticking_a_wine_whose_email_waits_sends_nothing_and_keeps_the_others_in_the_digest(stage):
+    dropped, kept, own = list_vintages(3)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk, kept.pk])
+    send_list({kept: 30, own: 40})
+    assert summarize(emails()) == [(["Barolo"], 2)]
+    send_list({dropped: 25, kept: 31})
+    stage()
+
+    edit(alert, similar_wine_ids=[kept.pk])
+    assert emails() == []
+    assert list_weekly_lines() == ["Barolo 2001", "Barolo 2002"]
+
+
+@pytest.mark.parametrize("is_search", [False, True])
+def test_a_waiting_drop_of_an_alert_without_a_price_survives_a_small_second_step_and_an_edit(is_search):
+    subscriber("daily")
+    wines = list_wines(chablis=1, malbec=1)
+    [chablis], [malbec] = wines.values()
+    if is_search:
+        alert = watch("malbec or chablis")
+    else:
+        alert = ask(of=malbec, currency="GBP", kind=Alert.Kind.ANY, similar_wine_ids=[chablis.pk])
+    emails()
+    for price in (40, 39):
+        reduce(wines, chablis=price, malbec=price)
+        emails()
+
+    edit(alert, search=SavedSearch("malbec") if is_search else None, similar_wine_ids=[])
+    emails()
+    create_summary()
+    assert wines_in(read_summary()) == {"Malbec"}
+
+
+def test_an_alert_that_gains_a_cheaper_vintage_while_its_email_waits_reports_each_wine_once():
+    other, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    emails()
+    send_list({other: 25, own: 40})
+    let_email_wait()
+
+    edit(alert, any_vintage=True)
+    [email] = emails()
+    assert [line[:18] for line in lines(email)] == ["Barolo 2000 £25.00", "Barolo 2001 £40.00"]
 
 
 @pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
@@ -321,7 +386,4 @@ def test_the_weekly_digest_does_not_repeat_what_a_search_had_emailed_before_its_
     emails()
     edit(alert, search=SavedSearch("malbec"))
     emails()
-
-    later = timezone.now() + timedelta(minutes=1)
-    assert digests.make(slot=later, now=later) == 1
-    assert [line["name"] for line in Digest.objects.get().facts["fired"]] == ["Malbec 2000"]
+    assert list_weekly_lines() == ["Malbec 2000"]

@@ -280,7 +280,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
         "This code does not know the column edit_count of alerts_alert. "
-        "This code does not know the column last_outdated_id of alerts_alert. "
+        "This code does not know the column is_outdated of alerts_notification. "
         "This code does not know the column wine_groups of alerts_notification. "
         "This code does not know the column wine_groups of alerts_reportdraft.",
         "all are valid, and those that the models name exist",
