@@ -139,8 +139,9 @@ def describe_width(found: int, width: int) -> str:
 
 def _unless_header(row: Row, names: Sequence[str], has_summaries: bool) -> Iterator[Row]:
     """Leaves out a repeated header. One that begins with another text is a heading: “White wines, Year, Price”."""
-    others = [place for place, cell in enumerate(row.cells) if cell and cell.lower() != names[place].lower()]
-    if len(set(filter(None, row.cells)).intersection(names)) < min(2, len(names)) or row.error:
+    bare_cells, bare_names = _remove_spaces(row.cells), _remove_spaces(names)
+    others = [place for place, cell in enumerate(bare_cells) if cell and cell.lower() != bare_names[place].lower()]
+    if len(set(filter(None, bare_cells)).intersection(bare_names)) < min(2, len(names)) or row.error:
         yield row
     elif others in ([0], [1]) and others[0] < len(names) - 1:
         cells = [cell if place in others else "" for place, cell in enumerate(row.cells)]
@@ -151,6 +152,11 @@ def _unless_header(row: Row, names: Sequence[str], has_summaries: bool) -> Itera
     elif others:
         reason = "Another table with other columns begins here. Put it on a sheet or in a file of its own."
         raise UnreadableFileError(reason, line=row.line)
+
+
+def _remove_spaces(cells: Sequence[str]) -> list[str]:
+    """Returns the cells without white space, since a header that is typed again may have “Pack /size”."""
+    return ["".join(cell.split()) for cell in cells]
 
 
 def _describe_quotes(text: Text, first: int, last: int, error: csv.Error) -> str:

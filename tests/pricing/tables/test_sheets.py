@@ -116,3 +116,8 @@ def test_the_quick_count_takes_line_breaks_in_cells_and_empty_lines_for_no_rows(
 def test_the_header_is_found_with_and_without_known_names(text, header, first):
     [(sheet, rows)] = read(text)
     assert (sheet.header, rows[0].line) == (header, first)
+
+
+def test_a_header_that_is_repeated_with_other_spaces_is_no_second_table():
+    [(_, rows)] = read("Wine,Pack / size,Bottle size,Price\nKrug,1,75cl,200\nWine,Pack /size,Bottle  size,Price\n")
+    assert [row.cells for row in rows] == [["Krug", "1", "75cl", "200"]]
