@@ -26,11 +26,12 @@ from pricing.models import CatalogueFile
 from pricing.money.number_format import NumberStyle
 from pricing.names import keys
 from pricing.names.bottle_sizes import Packing
-from pricing.names.listed import ListedPrice, PricePair, read_listing
+from pricing.names.listed import ListedPrice, PricePair
 
 # Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
-READER_VERSION = 8
-TEXT_SETTINGS = ("encoding", "open_end", "chosen_columns", "shop")  # do not change how a row is interpreted
+READER_VERSION = 9
+# These do not change how a row is interpreted.
+TEXT_SETTINGS = ("encoding", "open_end", "chosen_columns", "shop", "merchant_tax", "is_written_by_us")
 MAX_NAME_LENGTH = 500  # of a listing's normalized name
 
 

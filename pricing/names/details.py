@@ -54,14 +54,23 @@ YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?:er)?(?![\w/]|[.,][
 SEVERAL_YEARS = re.compile(r"(?<![\w.,/])(?:19|20)?[0-9]{2}(?:/(?:19|20)?[0-9]{2})+(?![\w/])")  # 09/10
 # “’21”, but not the “’61” of a brand.
 SHORT_YEAR = re.compile(r"(?<![\w'])'([0-2789][0-9])(?![\w'/%]|[.,][0-9])")
+_MONTH = r"(?:jan|feb|fev|mar|apr|avr|may|mai|jun|jui|jul|aug|aou|sep|oct|okt|nov|dec|dez)[a-z]*"
+_UP_TO_YEAR = rf"[.:]?\s+(?:(?:in|en|on)\s+)?(?:[0-9]{{1,2}}\s+)?(?:{_MONTH}[.,]?\s+)?"  # “: 4 Apr ”
 # The year of a brand, of a later event in the bottle's life, or of most of the wine in a non-vintage blend.
 _BEFORE_OTHER_YEAR = re.compile(
-    r"""\b(?:
+    rf"""\b(?:
         (?:solera|since|est|founded|depuis|desde|dal|seit|anno|no|bin|lot)\.?\s+
-      | (?:recorked|reconditioned|rebouche|disgorged|disg|degorge(?:ment)?|degorgiert|sboccatura|arrives|arriving|eta)
-        [.:]?\s+(?:(?:in|en)\s+)?
+      | (?:recorked|reconditioned|rebouche|disg(?:orged|orgement)?|degorge(?:ment)?|degorgiert|sboccatura
+          |arrives|arriving|eta){_UP_TO_YEAR}
       | nv\s*[(\[]
     )$""",
+    re.VERBOSE,
+)
+_AFTER_OTHER_YEAR = re.compile(r"\s+disgorgement\b")
+# A year of release. Some shops mean the vintage by it, so it counts as that if nothing else states one.
+RELEASE = re.compile(
+    rf"""\b(?:19|20)[0-9]{{2}}\s+(?:(?:late|library|ex\s+[a-z]+)\s+)?released?\b(?!{_UP_TO_YEAR}[0-9]{{4}})
+       | (?:\breleased|(?<=[(\[])release){_UP_TO_YEAR}(?:19|20)[0-9]{{2}}\b""",
     re.VERBOSE,
 )
 OLDEST_USUAL_VINTAGE = 1950  # beside another year, an older one is part of the name
@@ -143,12 +152,34 @@ def find_scores(folded: str) -> list[re.Match[str]]:
 
 def find_years(folded: str) -> list[re.Match[str]]:
     """Returns the years of a normalized title that are vintages: not those of “Solera 1847” or “1865 Syrah 2019”."""
-    years = [year for year in YEAR.finditer(folded) if not _BEFORE_OTHER_YEAR.search(folded, 0, year.start())]
+    if not has_only_release_year(folded):
+        folded = _blank_release(folded)
+    years = [year for year in YEAR.finditer(folded) if not _is_other_year(folded, year)]
     if usual := [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]:
         return usual
     if NV_WORDS.search(folded):
         return []
     return [year for year in years if int(year[1]) >= 1900 or not re.search("[a-z]", folded[year.end() :])]
+
+
+def _is_other_year(folded: str, year: re.Match[str]) -> bool:
+    return bool(_BEFORE_OTHER_YEAR.search(folded, 0, year.start()) or _AFTER_OTHER_YEAR.match(folded, year.end()))
+
+
+def has_only_release_year(folded: str) -> bool:
+    """Returns True for “Talbot (2024 release)”, but not for “Talbot 2016 (2024 release)”."""
+    without_release = _blank_release(folded)
+    return without_release != folded and not _states_vintage(without_release)
+
+
+def _blank_release(folded: str) -> str:
+    if "release" not in folded:  # nearly always
+        return folded
+    return blank(folded, (release.span() for release in RELEASE.finditer(folded)))
+
+
+def _states_vintage(folded: str) -> bool:
+    return bool(find_years(folded) or NV_WORDS.search(folded))
 
 
 def comparable(name: str) -> str:

@@ -13,9 +13,23 @@ from typing import Any, NamedTuple
 
 from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
 from pricing.money import CENT
-from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle, read_packing
+from pricing.names.bottle_sizes import (
+    BOTTLE_ML,
+    Packing,
+    UnclearSizeError,
+    names_one_bottle,
+    read_packing,
+    remove_original_case,
+)
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
-from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
+from pricing.names.details import (
+    UnclearVintageError,
+    Vintage,
+    has_only_release_year,
+    read_name_and_vintage,
+    read_title,
+    read_vintage,
+)
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
 from pricing.names.stated_years import StatedYears, choose_year
 from pricing.price_rules import PriceObservation
@@ -162,8 +176,16 @@ def read_listing(
     size_terms, bare_size = split_terms(size)
 
     packing, unclear = _choose_packing(from_title, bare_size, from_lwin.packing, is_per_bottle=is_per_bottle)
+    if unclear and is_per_bottle:  # the number of bottles in an “OWC” does not matter
+        from_title = _read_title_parts(remove_original_case(title))
+        bare_size = remove_original_case(bare_size)
+        packing, unclear = _choose_packing(from_title, bare_size, from_lwin.packing, is_per_bottle=True)
+
+    stated_vintage = field_vintage or from_lwin.vintage
+    if stated_vintage and has_only_release_year(fold(title)):
+        from_title = from_title._replace(vintage=None)
     chosen_vintage, years = _choose_vintage(
-        from_title.vintage, field_vintage or from_lwin.vintage, is_selected=is_vintage_selected or bool(wine_id)
+        from_title.vintage, stated_vintage, is_selected=is_vintage_selected or bool(wine_id)
     )
     basis, chosen_tax, gift_box = _choose_terms(
         own=[size_terms, from_title.terms], around=_read_terms_around(terms, category), field_tax=tax

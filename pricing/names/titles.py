@@ -16,6 +16,7 @@ from pricing.names.details import (
     FOOTNOTE,
     NV_WORDS,
     OLDEST_USUAL_VINTAGE,
+    RELEASE,
     SEVERAL_YEARS,
     SHORT_YEAR,
     find_scores,
@@ -68,6 +69,8 @@ def clean_title(title: str, *, has_vintage: bool, size_ml: int) -> str:
     spans += [*_find_shop_words(title), *find_term_words(folded)]
     if (sizes := find_packing_words(folded)) and _agrees(title, size_ml):
         spans += sizes
+    if has_vintage:
+        spans += [release.span() for release in RELEASE.finditer(folded)]
     spans += _find_notes(folded, spans)
     if has_vintage:
         spans += _find_vintages(blank(folded, spans))

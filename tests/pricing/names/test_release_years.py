@@ -1,0 +1,31 @@
+"""A year of release or disgorgement is not taken for the vintage."""
+
+import pytest
+
+from pricing.names.listed import read_listing
+from pricing.names.matching import describe_listing
+
+
+@pytest.mark.parametrize(
+    ("title", "field", "year", "name"),
+    [
+        ("Château Lestage (2024 release)", "2016", 2016, "Château Lestage"),
+        ("Château Lestage 2024 ex-château release", "2016", 2016, "Château Lestage"),
+        ("Château Lestage, released in May 2024", "2016", 2016, "Château Lestage"),
+        ("Château Lestage 2016 (Release 2024)", "", 2016, "Château Lestage"),
+        ("Château Lestage 2016 released 2024", "", 2016, "Château Lestage"),
+        ("Duval Brut NV (2024 release)", "", None, "Duval Brut"),
+        ("Duval Brut (Disgorged Apr 2022)", "2015", 2015, "Duval Brut (Disgorged Apr 2022)"),
+        ("Duval Brut (2022 disgorgement)", "2015", 2015, "Duval Brut (2022 disgorgement)"),
+        ("Duval Brut (Disgorged 4 April 2019, Released Dec 2019)", "2005", 2005, "Duval Brut (Disgorged 4 April 2019)"),
+        # These years are vintages.
+        ("Hollin Shiraz 2019 Release", "", 2019, "Hollin Shiraz"),
+        ("Hollin Shiraz New Release 2019", "2018", 2019, "Hollin Shiraz"),
+        ("Hollin Shiraz Museum Release 2012", "2011", 2012, "Hollin Shiraz Museum Release"),
+        ("Hollin Shiraz 2019 (2024 release)", "2018", 2019, "Hollin Shiraz"),
+    ],
+)
+def test_a_later_year_counts_only_if_nothing_else_states_the_vintage(title, field, year, name):
+    listed = read_listing(title, vintage=field)
+    described = describe_listing(listed, shop="Cave Essai", default_size_ml=750)
+    assert (listed.vintage.year, described.clean_title) == (year, name)
