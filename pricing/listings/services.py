@@ -25,8 +25,10 @@ class MismatchError(Exception):
     """The listing cannot be that wine. The message gives the reason."""
 
 
-def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingResult:
-    """Matches a listing to the wine that a person chose, and records its kept price. Raises MismatchError."""
+def match(
+    *, listing_id: int, wine_id: str, by: str, now: datetime, matched_by: MatchedBy = MatchedBy.PERSON
+) -> ListingResult:
+    """Matches a listing to a wine, usually one that a person chose, and records its price. Raises MismatchError."""
     with transaction.atomic():
         rows = Listing.objects.select_for_update(of=("self",)).select_related("merchant", "wine")
         listing = rows.get(pk=listing_id)
@@ -38,7 +40,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
         details = listing_details(listing)
         if mismatch := matching.find_mismatch(details, wine):
             raise MismatchError(mismatch)
-        listing.wine, listing.matched_by, listing.set_aside_at = wine, MatchedBy.PERSON.value, None
+        listing.wine, listing.matched_by, listing.set_aside_at = wine, matched_by.value, None
         listing.terms = details.terms.key  # a case may be stored without them
         listing.save(update_fields=["wine", "matched_by", "set_aside_at", "terms"])
         retagged = list(wines.values()) if listing.category or listing.tags else []
