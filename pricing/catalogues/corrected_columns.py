@@ -7,6 +7,7 @@ it does not confirm is withdrawn, even if the merchant's missing wines normally 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from datetime import datetime
 from typing import Any
 
@@ -14,11 +15,13 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, Q
 
 from pricing import callbacks
+from pricing.catalogues import leases
 from pricing.catalogues.readers.layout import column_keys
-from pricing.listings import wine_store
+from pricing.listings import identify, services, wine_store
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.wines import describe
-from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, Listing, Wine
+from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, Wine
+from pricing.names.listed import MatchedBy
 
 WINES_AT_ONCE = 1_000
 
@@ -57,6 +60,33 @@ def find_unconfirmed(file: CatalogueFile) -> list[str]:
     )
     listings = Listing.objects.filter(Exists(old_offers), merchant=file.merchant_id, in_file=True, price__isnull=False)
     return list(listings.order_by("source_id").values_list("source_id", flat=True))
+
+
+def return_to_known_wines(file: CatalogueFile, *, now: datetime) -> None:
+    """Moves each corrected listing to the wine that we knew already, if its false price had added a second one.
+
+    The false price stays in the history of the second wine.
+    """
+    for listing in _find_on_second_wines(file):
+        with transaction.atomic(), suppress(services.MismatchError):  # the known wine has just been retired
+            leases.renew(file)
+            if known := identify.find_other_wine(listing, now=now):
+                services.match(
+                    listing_id=listing.pk, wine_id=known.id, by=f"file {file.pk}", now=now, matched_by=MatchedBy.NAME
+                )
+
+
+def _find_on_second_wines(file: CatalogueFile) -> list[Listing]:
+    """Returns the file's changed listings whose wines the merchant has added beside similar ones, and alone sells."""
+    pairs = LikelyDuplicate.objects.filter(wine=OuterRef("wine"))
+    kept_apart = pairs.exclude(dismissed_at=None)
+    of_other_shops = Listing.objects.filter(wine=OuterRef("wine")).exclude(merchant=file.merchant_id)
+    changed = Listing.objects.filter(merchant=file.merchant_id, occurred_at=file.as_of, matched_by=MatchedBy.NAME)
+    doubted = changed.filter(Exists(pairs), ~Exists(kept_apart), ~Exists(of_other_shops))
+    listings = list(doubted.select_related("merchant").order_by("wine__created_at", "pk"))
+
+    added = set(_find_added_by(file.merchant_id, [listing.wine_id for listing in listings if listing.wine_id]))
+    return [listing for listing in listings if listing.wine_id in added]
 
 
 def unlist_wrong_wines(file: CatalogueFile, *, now: datetime) -> None:

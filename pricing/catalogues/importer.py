@@ -420,6 +420,8 @@ def _index_unread(file: CatalogueFile, now: datetime) -> int:
 
 
 def _finish(file: CatalogueFile, now: datetime) -> None:
+    if file.is_correction:
+        corrected_columns.return_to_known_wines(file, now=now)
     if file.is_correction and file.is_complete:
         corrected_columns.unlist_wrong_wines(file, now=now)
     if file.is_sent and not file.late:

@@ -147,3 +147,20 @@ def test_the_form_of_a_large_workbook_shows_a_part_and_keeps_the_choices_of_the_
     client.post(address, {field.html_name: field.value() for field in form} | {"sheet0-column_202": "title_rest"})
     chosen = CatalogueSettings.objects.get().chosen_columns["Sheet 0"]
     assert (chosen["extra 199"], chosen["extra 50"], chosen["bottles"]) == ("title_rest", "", "quantity")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("false_price", [30, 78])
+def test_a_corrected_listing_returns_to_the_known_wine(correct, false_price):
+    first, second = (Merchant.objects.create(pk=f"mch_{n}", name=f"Cave {n}", currency="USD") for n in (1, 2))
+    taken(first, csv("Hollin Barolo,2019,160", "Marten Rioja,2019,200", head="Name,Vintage,Price"))
+    data = csv(f"Hollin Barolo,2019,{false_price},150", "Marten Rioja,2019,20,14", head="Name,Vintage,Btl,USD")
+    file = taken(second, data, chosen_columns={"": {"btl": "bottle_price"}})
+    assert catalogue() == ["Hollin Barolo 2019"] * 2 + ["Marten Rioja 2019"] * 2
+
+    correct(file, {"sheet0-column_2": "quantity", "sheet0-column_3": "price"})
+    assert catalogue() == ["Hollin Barolo 2019"] + ["Marten Rioja 2019"] * 2  # a Rioja at 14 is still not one at 200
+    assert [price for _, price in offers()] == [150, 160, 14, 200]
+    listings = Listing.objects.filter(title="Hollin Barolo")
+    assert len(set(listings.values_list("wine", "matched_by"))) == 1
+    assert counts(taken(second, data, hours=24)) == {"unchanged": 2}
