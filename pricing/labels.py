@@ -285,6 +285,10 @@ MERCHANT_NOT_WARNED = "Please contact the merchant: we have no email address for
 REQUESTS_REFUSED = "The API has refused all {count:,} requests from {shop} for {duration}. The last error was {reason}"
 LIST_FAILED = "The price list “{name}” from {shop} was not imported. {reason}"
 LIST_WITHOUT_PRICES = "No row of the list has a price. Nothing was imported."
+NAME_REPEATED = (
+    "{count:,} rows have the name “{name}”, but a list may have at most {limit:,} rows of one wine. Check which column"
+    " has the wine names. Nothing was imported."
+)
 MOSTLY_UNREAD = "Most wines of {shop} get no offer"
 WINES_UNREAD = "We could not read {unread:,} of the {wines:,} wines of {shop}. The commonest reasons: {reasons}."
 NO_USABLE_ROW = "None of its rows could be used. Its report says why."

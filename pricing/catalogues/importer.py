@@ -49,6 +49,8 @@ from pricing.listings import early_readings, list_waits, removal, shown_prices
 from pricing.listings.wine_offers import row_time
 from pricing.listings.years import describe_disagreements
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
+from pricing.names.listed import read_listing
+from pricing.names.products import is_wine
 from pricing.search import unread_index
 
 log = structlog.get_logger(__name__)
@@ -57,6 +59,7 @@ Kind = CatalogueRemark.Kind
 Progress = Callable[[CatalogueFile], None]
 MAX_WINDOWS = 20  # compared before their differences are recorded, however few these are
 MAX_REPEATS = 1_000  # earlier files that a short one is compared with: ten days of one every quarter of an hour
+MAX_ROWS_OF_NAME = 1_000  # the matcher compares each with all others, while other shops' new wines wait
 SMALLEST_WHOLE_LIST = 3  # rows; a merchant with fewer wines may well have sold them all
 ABSENT_REASON = "no longer in the catalogue"
 CORRECTED_REASON = "read from the wrong columns"
@@ -142,6 +145,7 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
         _copy_rows(file, reader, prefetcher, progress)
         reader.require_answers()
         interpreter = reader.finish()
+        _refuse_repeated_name(file, reader.rows)
     except row_source.FileRefusedError:
         _save_unread(file, reader)
         raise
@@ -167,6 +171,16 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     with transaction.atomic():
         _save_unread(file, reader)
         file.save()
+
+
+def _refuse_repeated_name(file: CatalogueFile, rows: int) -> None:
+    """Refuses a list with too many rows of one wine. Other products, such as gift cards, are not matched."""
+    if rows <= MAX_ROWS_OF_NAME:
+        return
+    for name, count in staging.find_repeated_names(file.stage, limit=MAX_ROWS_OF_NAME):
+        if is_wine(read_listing(name)) is not False:
+            reason = labels.NAME_REPEATED.format(count=count, name=name[:100], limit=MAX_ROWS_OF_NAME)
+            raise row_source.FileRefusedError(reason)
 
 
 def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader) -> bool:

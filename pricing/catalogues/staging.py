@@ -68,6 +68,10 @@ FROM (
 WHERE s.source_id = l.stripped AND NOT EXISTS (SELECT FROM {table} t WHERE t.source_id = l.source_id)
   AND NOT EXISTS (SELECT FROM pricing_listing o WHERE o.merchant_id = %(merchant)s AND o.source_id = l.stripped)
 """
+REPEATED_NAMES = """
+SELECT min(title), count(*) FROM {table} WHERE n > 0 AND title <> '' AND wine_id = ''
+GROUP BY lower(title), lower(producer), vintage HAVING count(*) > %s ORDER BY 2 DESC
+"""
 SAMPLE_IDS = "SELECT hashtext(source_id) FROM {table} WHERE n > 0 ORDER BY 1 LIMIT %s"
 MARK_ROWS_OF_PART = """
 INSERT INTO pricing_missingrow (merchant_id, source_id, since, is_sent_apart)
@@ -129,6 +133,11 @@ def finish(table: str) -> int:
     """Adds the indexes after the last row. Returns how many prices have no currency."""
     execute("SELECT pricing_stage_finish(%s)", [table])
     return int(fetch_value(_sql(COUNT_WITHOUT_CURRENCY, table)))
+
+
+def find_repeated_names(table: str, *, limit: int) -> list[tuple[str, int]]:
+    """Returns each title that over `limit` rows have with one producer and vintage, and the number of these rows."""
+    return [(title, rows) for title, rows in fetch_tuples(_sql(REPEATED_NAMES, table), [limit])]
 
 
 def restore_leading_zeros(table: str, merchant_id: str) -> None:

@@ -4,6 +4,7 @@ from unittest import mock
 
 import pytest
 
+from pricing.catalogues import importer
 from pricing.listings import shop_listings
 from pricing.models import Listing
 from pricing.names import likeness, matching
@@ -30,3 +31,21 @@ def test_a_row_is_not_compared_with_each_earlier_row_of_its_title(settings, monk
     few, many = comparisons_for(10), comparisons_for(100)
     assert many < 15 * few
     assert Listing.objects.filter(wine="wn_1").count() == 110
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_too_many_rows_of_one_wine_are_refused_before_any_is_matched():
+    lots = [row(1, id=f"lot-{number}") for number in range(importer.MAX_ROWS_OF_NAME + 1)]
+    file = taken(merchant(), csv(*lots))
+    assert file.error.startswith("1,001 rows have the name “Cuvée 1”")
+    assert (file.status, Listing.objects.count(), len(file.sheets)) == ("refused", 0, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_lots_up_to_the_limit_other_vintages_and_other_goods_are_imported(monkeypatch):
+    monkeypatch.setattr(importer, "MAX_ROWS_OF_NAME", 3)
+    lots = [row(1, id=f"lot-{number}", vintage=str(2018 + number % 2)) for number in range(6)]
+    cards = [row(1, id=f"card-{number}", title="Gift card") for number in range(4)]
+    assert taken(merchant(), csv(*lots, *cards)).status == "done"
