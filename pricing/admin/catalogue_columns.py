@@ -1,4 +1,4 @@
-"""Lets operators choose the columns and sheets of a merchant's files, beside the first values of one.
+"""Lets operators choose the columns and sheets of a merchant's files, beside the first values and offers of one.
 
 A small workbook is on one page. Of a large one, a page has one sheet, or a part of its columns.
 """
@@ -19,14 +19,15 @@ from django.template.response import TemplateResponse
 from django.utils import timezone
 
 from pricing import labels
-from pricing.catalogues import column_choices
+from pricing.catalogues import column_choices, sheet_summaries
 from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
+from pricing.catalogues.row_source import FileRefusedError
 from pricing.column_choice import ColumnChoiceForm
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
-from pricing.tables.columns import Column
+from pricing.tables.columns import Column, Evidence
 from pricing.tables.sheets import Row
 
 MAX_COLUMNS_ON_PAGE = 80
@@ -40,6 +41,7 @@ class SheetForm(ColumnChoiceForm):
 
     def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
         self.sheet = sheet
+        self.result: sheet_summaries.SheetSummary | None = None  # of the present choice
         self.questions = sheet["questions"][:MAX_COLUMNS_ON_PAGE]
         self.all_columns = [
             Column(place, column["name"], column["used_as"]) for place, column in enumerate(sheet["columns"])
@@ -56,9 +58,14 @@ class SheetForm(ColumnChoiceForm):
             self.fields["is_read"] = forms.BooleanField(label="Import this sheet", required=False, initial=is_offered)
 
     def choice(self) -> list[Column] | None:
-        if not self.cleaned_data.get("is_read", True):
+        """Returns what the person has sent, or else what the form proposes. None leaves the sheet out."""
+        if "is_read" in self.fields and not self["is_read"].value():
             return None
-        chosen = {column.place: column for column in self.chosen()}
+        if self.is_bound:
+            shown = self.chosen()
+        else:
+            shown = [replace(column, evidence=Evidence.CHOICE) for column in self.columns]
+        chosen = {column.place: column for column in shown}
         return [chosen.get(column.place, column) for column in self.all_columns]
 
     def clean(self) -> None:
@@ -110,14 +117,16 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         for number in shown
     ]
     has_other_sheets = len(shown) < len(sheets)
-    error = ""
-    if data is not None:
-        if not all([form.is_valid() for form in sheet_forms]):  # noqa: C419  (every form shows its errors)
-            error = labels.COLUMNS_NOT_SAVED
-        elif has_other_sheets or any(form.choice() for form in sheet_forms):
-            return _save(model_admin, request, file, {form.sheet["name"]: form.choice() for form in sheet_forms})
-        else:
-            error = labels.NO_SHEET_CHOSEN
+    is_saving = data is not None and "show" not in data
+    error = trial_error = ""
+    if data is not None and not all([form.is_valid() for form in sheet_forms]):  # noqa: C419  (all show their errors)
+        error = labels.COLUMNS_NOT_SAVED if is_saving else labels.COLUMNS_NOT_SHOWN
+    elif not is_saving:
+        trial_error = _try_out(file, sheet_forms)
+    elif has_other_sheets or any(form.choice() for form in sheet_forms):
+        return _save(model_admin, request, file, _collect_choices(sheet_forms))
+    else:
+        error = labels.NO_SHEET_CHOSEN
     context = {
         **model_admin.admin_site.each_context(request),
         "title": "Choose columns",
@@ -126,8 +135,25 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         "all_sheets": sheets if has_other_sheets else (),
         "sheet_number": shown[0],
         "error": error,
+        "trial_error": trial_error,
     }
     return TemplateResponse(request, "admin/pricing/cataloguefile/columns.html", context)
+
+
+def _collect_choices(sheet_forms: Sequence[SheetForm]) -> column_choices.Choices:
+    return {form.sheet["name"]: form.choice() for form in sheet_forms}
+
+
+def _try_out(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> str:
+    """Gives each form the result of its choice. Returns why there is none, or ""."""
+    try:
+        sheets = column_choices.try_out(file, _collect_choices(sheet_forms))
+    except FileRefusedError as refusal:
+        return str(refusal)
+    results = {result.name: result for result in sheet_summaries.summarize(sheets)}
+    for form in sheet_forms:
+        form.result = results.get(form.sheet["name"])
+    return ""
 
 
 def _save(

@@ -1,13 +1,18 @@
-"""Saves what a person chose for the columns of a merchant's file, and imports the file again with it."""
+"""Tries out or saves what a person chose for the columns of a merchant's file. Saving imports the file again."""
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
+from copy import deepcopy
 from datetime import datetime
+from typing import Any
 
+from django.conf import settings
 from django.db import transaction
 
-from pricing.catalogues import files
+from pricing import labels
+from pricing.catalogues import files, row_source
 from pricing.catalogues.readers.columns import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.layout import column_keys
 from pricing.listings.wine_offers import row_time
@@ -16,6 +21,33 @@ from pricing.tables.columns import Column, Evidence, normalize_name
 
 # All columns by the sheet's name; only those with Evidence.CHOICE were chosen. None leaves a sheet out.
 Choices = Mapping[str, Sequence[Column] | None]
+MAX_TRIAL_SECONDS = 10  # a person waits for the page
+
+
+def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
+    """Returns how the file's sheets would be read with the choices. Saves nothing. Raises FileRefusedError."""
+    if not file.pieces.exists():
+        raise row_source.FileRefusedError(labels.TRIAL_FILE_GONE)
+
+    stored = CatalogueSettings.objects.select_related("merchant").get(merchant=file.merchant_id)
+    _update_settings(stored, choices)
+    trial = deepcopy(file)
+    if file.is_sent:
+        trial.settings = row_source.snapshot_settings(stored, charset=file.charset)
+    else:
+        _copy_choices(stored, trial)
+
+    deadline = time.monotonic() + MAX_TRIAL_SECONDS
+
+    def check_time() -> None:
+        if time.monotonic() > deadline:
+            raise row_source.FileRefusedError(labels.TRIAL_TOO_LONG)
+
+    reader = row_source.CatalogueReader(trial)
+    for _ in reader.batches(settings.CATALOGUE_WINDOW, keep_alive=check_time):
+        check_time()
+    reader.finish()
+    return reader.sheets()
 
 
 def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> CatalogueFile | None:
@@ -26,12 +58,10 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
     """
     with transaction.atomic():
         stored = CatalogueSettings.objects.select_for_update().get(merchant=file.merchant_id)
-        for name, columns in choices.items():
-            stored.chosen_columns[name] = columns and _add_choices(stored.chosen_columns.get(name) or {}, columns)
-        stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
+        _update_settings(stored, choices)
         stored.save(update_fields=["chosen_columns", "columns"])
-        if file.settings and "source" in file.settings:
-            file.settings["chosen_columns"], file.settings["file"]["columns"] = stored.chosen_columns, stored.columns
+        if not file.is_sent:
+            _copy_choices(stored, file)
             CatalogueFile.objects.filter(pk=file.pk, queued=False).update(settings=file.settings)  # a preview
             return None
         later = CatalogueFile.objects.filter(merchant=file.merchant_id, pk__gt=file.pk)
@@ -41,6 +71,20 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
         # Just after its own rows, whose prices would otherwise stay as the first of their time.
         as_of = row_time(file.as_of, file.rows + 2) if file.status == CatalogueFile.Status.DONE else file.as_of
         return files.import_again(file, as_of=as_of, now=now)
+
+
+def _update_settings(stored: CatalogueSettings, choices: Choices) -> None:
+    """Puts the choices into the merchant's settings, in memory."""
+    for name, columns in choices.items():
+        stored.chosen_columns[name] = columns and _add_choices(stored.chosen_columns.get(name) or {}, columns)
+    stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
+
+
+def _copy_choices(stored: CatalogueSettings, file: CatalogueFile) -> None:
+    """Gives a followed shop's file the merchant's choices, in memory. It keeps its other settings."""
+    assert file.settings is not None
+    file.settings["chosen_columns"] = stored.chosen_columns
+    file.settings["file"]["columns"] = stored.columns
 
 
 def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[str, str]:

@@ -20,7 +20,8 @@ from pricing.catalogues.readers.prices import (
     read_currency,
     read_price,
 )
-from pricing.catalogues.readers.rows import AS_ENTERED, AS_SHOWN, FROM_OPTION, PER_BOTTLE, RawRow, RejectedRow
+from pricing.catalogues.readers.row_details import read_details
+from pricing.catalogues.readers.rows import AS_ENTERED, AS_SHOWN, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.models import CatalogueFile
 from pricing.money.number_format import NumberStyle
@@ -79,21 +80,7 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
             return RejectedRow(raw.line, "currency", str(error), raw.source_id)
         except InvalidPriceError as error:
             return RejectedRow(raw.line, "price", str(error), raw.source_id)
-    listed = read_listing(
-        raw.title,
-        size=raw.size,
-        vintage=raw.vintage,
-        gtin=raw.gtin,
-        lwin=raw.lwin,
-        wine_id=raw.wine_id,
-        producer=raw.producer,
-        category=raw.category,
-        tags=raw.tags,
-        terms=raw.terms,
-        tax=raw.tax,
-        is_per_bottle=raw.price_per == PER_BOTTLE,
-        is_vintage_selected=raw.vintage_from == FROM_OPTION,
-    )
+    listed = read_details(raw)
     if len(listed.name) > MAX_NAME_LENGTH:
         reason = labels.NAME_TOO_LONG.format(limit=MAX_NAME_LENGTH)
         return RejectedRow(raw.line, "title", reason, raw.source_id)

@@ -16,6 +16,7 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from pricing import labels
+from pricing.catalogues import example_offers
 from pricing.catalogues.completeness import ListOutline
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
@@ -28,6 +29,7 @@ from pricing.catalogues.readers.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
+from pricing.constants import TAX_UNKNOWN
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
 from pricing.tables.decoding import encoding_named
@@ -36,6 +38,7 @@ from pricing.tables.row_count import check_row_count
 from pricing.tables.text_stream import open_texts
 
 MAX_QUESTIONS = 5  # in the reason for a refusal; the report has all
+OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us")  # fields of FileSettings that are not stored in "file"
 
 
 class FileRefusedError(Exception):
@@ -49,7 +52,7 @@ def file_limits() -> FileLimits:
 def file_settings(stored: CatalogueSettings) -> FileSettings:
     """Converts a merchant's settings for the readers. Raises ValueError, which starts with the name of the field."""
     merchant = stored.merchant
-    same = {each.name for each in fields(FileSettings)} - {"currency", "unsaid_size_ml", "shop"}
+    same = {each.name for each in fields(FileSettings)} - {"currency", "unsaid_size_ml", *OTHER_SETTINGS}
     return FileSettings(
         currency=stored.currency or merchant.currency,
         unsaid_size_ml=merchant.default_size_ml,
@@ -69,10 +72,12 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
     values["encoding"] = encoding_named(charset) or values["encoding"]
     values["open_end"] = values["open_end"] or _has_open_end(stored.merchant_id)
     chosen = values.pop("chosen_columns")
-    del values["shop"]  # the reader takes it from the merchant
+    for name in OTHER_SETTINGS:
+        del values[name]
     return {
         "file": {**values, "columns": dict(values["columns"])},
         "chosen_columns": chosen,
+        "merchant_tax": stored.merchant.tax,
         "absent": stored.absent,
         "smallest_share": stored.smallest_share,
         "take_broken": stored.take_broken,
@@ -103,8 +108,13 @@ class CatalogueReader:
 
     def __init__(self, file: CatalogueFile) -> None:
         assert file.settings is not None  # see snapshot_settings
-        chosen = file.settings.get("chosen_columns", {})
-        self.settings = FileSettings(**file.settings["file"], chosen_columns=chosen, shop=file.merchant.name)
+        self.settings = FileSettings(
+            **file.settings["file"],
+            chosen_columns=file.settings.get("chosen_columns", {}),
+            shop=file.merchant.name,
+            merchant_tax=file.settings.get("merchant_tax", TAX_UNKNOWN),
+            is_written_by_us=file.is_from_pages,
+        )
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []
         self.problems = Problems(None)
@@ -112,6 +122,7 @@ class CatalogueReader:
         self.has_unpriced_stock = False  # only looked for until a row has a price
         self.broken = ""
         self._sheets: list[SheetReport] = []
+        self._is_read = False
         self._file = file
         self.last_file = imported_files(file.merchant_id).first()
         self._take_broken: bool = file.settings["take_broken"]
@@ -150,10 +161,11 @@ class CatalogueReader:
             self.broken = f"{error} The rows before the error were imported."
         if batch:
             yield self._with_prices_read(batch)
+        self._is_read = True
 
     def sheets(self) -> list[dict[str, Any]]:
         """Returns how the sheets were read, for `CatalogueFile.sheets`."""
-        return [asdict(sheet) for sheet in self._sheets]
+        return [asdict(sheet) | {"examples": self._describe_examples(sheet)} for sheet in self._sheets]
 
     def require_answers(self) -> None:
         """Raises FileRefusedError if a person must decide how the file is read."""
@@ -178,6 +190,16 @@ class CatalogueReader:
         except UnclearNumbersError as error:
             cells = ", ".join(error.cells[:5])
             raise FileRefusedError(f"{error} For example: {cells}. Nothing was imported.") from None
+
+    def _describe_examples(self, sheet: SheetReport) -> list[dict[str, Any]]:
+        """Returns the offers of a sheet's example rows, or none if we do not know how the file writes its prices."""
+        if not self._is_read:
+            return []
+        try:
+            interpreter = self.finish()
+        except FileRefusedError:
+            return []
+        return [example_offers.describe(picked, interpreter, self._file.as_of) for picked in sheet.examples]
 
     def _with_prices_read(self, batch: list[NumberedRow]) -> list[NumberedRow]:
         rows = [row for n, row in batch if n is not None]

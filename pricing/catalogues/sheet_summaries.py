@@ -6,6 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from jobs.lib.plurals import count_of
+from pricing import labels
+from pricing.catalogues import example_offers
+from pricing.catalogues.example_offers import ShownOffer
+from pricing.catalogues.readers.case_rows import MAX_FEW_CASES
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import Format
 from pricing.tables.columns import Column
@@ -19,6 +23,8 @@ class SheetSummary(NamedTuple):
     unused: list[str]
     notes: list[str]
     questions: list[str]
+    examples: list[ShownOffer]
+    warnings: list[str]  # about the examples
 
 
 def summarize(sheets: Sheets) -> list[SheetSummary]:
@@ -32,8 +38,9 @@ def as_json(sheets: Sheets) -> list[dict[str, Any]]:
             "rows": sheet["rows"],
             "skipped": sheet["skipped"] or None,
             "columns": [{"name": each["name"], "used_as": each["used_as"] or None} for each in sheet["columns"]],
-            "notes": list(_notes(sheet)),
+            "notes": [*_notes(sheet), *_warnings(sheet)],
             "questions": sheet["questions"],
+            "examples": sheet.get("examples", []),
         }
         for sheet in sheets or ()
     ]
@@ -47,6 +54,14 @@ def as_lines(sheets: Sheets) -> Iterator[str]:
             yield f"    Not used: {', '.join(sheet.unused)}"
         yield from (f"    {note}" for note in sheet.notes)
         yield from (f"    {question}" for question in sheet.questions)
+        if sheet.examples:
+            yield "    Examples, with the price per bottle:"
+        yield from (f"        {_describe_offer(offer)}" for offer in sheet.examples)
+        yield from (f"    {warning}" for warning in sheet.warnings)
+
+
+def _describe_offer(offer: ShownOffer) -> str:
+    return f"Line {offer.line}: {offer.wine} · {offer.vintage} · {offer.size} · {offer.price}. {offer.note}".rstrip()
 
 
 def locate(sheets: Sheets, line: int | None) -> dict[str, Any]:
@@ -58,15 +73,17 @@ def locate(sheets: Sheets, line: int | None) -> dict[str, Any]:
 
 
 def _summarize(sheet: Mapping[str, Any]) -> SheetSummary:
-    labels = {kind.key: kind.label for kind in TABLES[Format(sheet["format"])].kinds}
+    kind_labels = {kind.key: kind.label for kind in TABLES[Format(sheet["format"])].kinds}
     used, unused = [], []
     for place, column in enumerate(sheet["columns"]):
         name = Column(place, column["name"]).title
         if column["used_as"]:
-            used.append((name, labels.get(column["used_as"], column["used_as"])))
+            used.append((name, kind_labels.get(column["used_as"], column["used_as"])))
         elif column["name"] or column["examples"]:
             unused.append(name)
-    return SheetSummary(sheet["name"], used, unused, list(_notes(sheet)), sheet["questions"])
+    examples = [example_offers.show(example) for example in sheet.get("examples", ())]  # older reports have none
+    notes, warnings = list(_notes(sheet)), list(_warnings(sheet))
+    return SheetSummary(sheet["name"], used, unused, notes, sheet["questions"], examples, warnings)
 
 
 def _notes(sheet: Mapping[str, Any]) -> Iterator[str]:
@@ -80,3 +97,21 @@ def _notes(sheet: Mapping[str, Any]) -> Iterator[str]:
         yield f"Unless a row says otherwise: {', '.join(sheet['applied'])}."
     if sheet["headings"]:
         yield f"Rows read as headings: {sheet['headings']:,}."
+
+
+def _warnings(sheet: Mapping[str, Any]) -> Iterator[str]:
+    """Yields what may make the sheet's prices false, although we do not ask about it."""
+    if sheet["skipped"]:
+        return
+    cases = sheet.get("cases", 0)
+    if cases > MAX_FEW_CASES:
+        yield labels.CASE_ROWS.format(count=f"over {MAX_FEW_CASES}")
+    elif cases:
+        yield labels.CASE_ROWS.format(count=cases)
+
+    with_amounts = []
+    for place, column in enumerate(sheet["columns"]):
+        if column.get("has_amounts"):
+            with_amounts.append(f"“{Column(place, column['name']).title}” ({' · '.join(column['examples'][:2])})")
+    if with_amounts:
+        yield labels.UNUSED_AMOUNTS.format(columns=", ".join(with_amounts))

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
 
+from pricing.names.spans import fold_in_place, remove
 from pricing.text import fold
 
 BOTTLE_ML = 750
@@ -119,6 +120,21 @@ def names_one_bottle(text: str) -> bool:
     return bool(re.match(rf"\s*(?:1\s*x|(?:1\s*)?{_BOTTLE}\s*$)", fold(text).replace("×", "x")))
 
 
+def may_name_case(title: str) -> bool:
+    """Returns False for most titles without a case, in a small part of the time that `find_packing` takes."""
+    return any(map(_may_be_about_case, title.split()))
+
+
+@lru_cache(maxsize=20_000)
+def _may_be_about_case(word: str) -> bool:
+    return bool(_ABOUT_CASE.search(fold(word).replace("×", "x")))
+
+
+def remove_original_case(text: str) -> str:
+    """Removes “(OWC)” or “in original wooden case”, which may only say what a bottle has come in."""
+    return remove(text, [case.span() for case in _ORIGINAL_CASE.finditer(fold_in_place(text))])
+
+
 def find_packing_words(folded: str) -> list[tuple[int, int]]:
     """Returns where the words about packs and sizes begin and end in a normalized title."""
     return [found.span() for found in _find_phrases(_IN_TITLE, folded) if not found["other"]]
@@ -157,6 +173,11 @@ _CASE = (
     rf"|^(?:kit|combo)(?=\s)|{_WOODEN})"
 )
 _ORIGINAL = r"(?:in\s+)?(?:original\s+)?(?:wooden\s+)?"
+_ORIGINAL_CASE = re.compile(rf"\b(?:in\s+)?(?:{_WOODEN}|(?:(?:original|wooden)\s+)+(?:case|box|carton))\b")
+# A word for a case, a number from 2 to 49, or a multiplication.
+_ABOUT_CASE = re.compile(
+    rf"\b(?:{_CASE}|kit|combo|dozen)(?![a-z])|(?<![0-9])0?(?:[2-9]|[1-4][0-9])(?![0-9%])|(?<![a-z])x(?![a-z])"
+)
 _OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*/|\s+(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
 _DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"
 _HALF = rf"(?:(?:1/2|half|halbe|mezz[ae]|media|meia|halve?)\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"

@@ -384,6 +384,19 @@ _COLUMN = _object(
     "A column of a sheet.",
     {"name": _text(), "used_as": _text_or_null("A field such as `price`. Null if it is unused.")},
 )
+_EXAMPLE = _object(
+    "A row of a sheet, as we have read it.",
+    {
+        "line": _count(),
+        "wine": _text(),
+        "vintage": _text_or_null("A year or `NV`."),
+        "bottles": _or_null("How many bottles the row's price is for. Null if the size is unknown.", _count()),
+        "size_ml": _or_null("The size of one bottle. Null if it is unknown.", _count()),
+        "bottle_price": _text_or_null("The price of one bottle. Null if the row gives no offer."),
+        "currency": _text_or_null(),
+        "note": _text("Why the row gives no offer, or whether it is the cheapest or the dearest."),
+    },
+)
 _SHEET = _object(
     "A table in the file.",
     {
@@ -393,6 +406,7 @@ _SHEET = _object(
         "columns": _list(_COLUMN),
         "notes": _list(_text(), "Human-readable notes, such as what a title says about the prices."),
         "questions": _list(_text(), "What is unclear. The file is refused, unless we can read it like your last one."),
+        "examples": _list(_EXAMPLE, "The first rows, the cheapest, the dearest, and a few that name a case."),
     },
 )
 _CATALOGUES: dict[str, Schema] = {

@@ -5,7 +5,8 @@
    choices, and `price_columns.py` chooses the price.
 3. `csv_rows.py` makes the rows (`rows.py`), with what headings (`sections.py`) and other cells (`full_names.py`) add.
 4. `questions.py` finds what a person has to decide, from `rivals.py`, `lookalikes.py` and `unused_columns.py`.
-5. `duplicates.py` lets each ID through once.
+   `other_readings.py` asks which column is the price or the name, and whether a price is for a case (`case_rows.py`).
+5. `duplicates.py` lets each ID through once, and `example_rows.py` picks a few rows for the report.
 
-A row is still text. `prices.py` and `availability.py` read its price and its stock.
+A row is still text. `row_details.py`, `prices.py` and `availability.py` read its product, its price and its stock.
 """

@@ -13,6 +13,7 @@ from operator import itemgetter
 
 from pricing.catalogues.readers import sections
 from pricing.catalogues.readers.availability import NOT_PUBLISHED, add_cases, add_quantity, is_hidden, is_other_sale
+from pricing.catalogues.readers.case_rows import CaseRows
 from pricing.catalogues.readers.columns import IDENTIFYING, KINDS, ColumnNames, kinds_named
 from pricing.catalogues.readers.drink_columns import Categories
 from pricing.catalogues.readers.full_names import FullNames
@@ -80,6 +81,9 @@ class RowBuilder:
         self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
+        title_column, pack_column = self.column(ColumnKind.TITLE), self.column(ColumnKind.PACK)
+        self.cases = CaseRows(title=title_column, size=self.size_column, pack=pack_column)
+        self.may_doubt_unit = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
         self.terms_of_tax_column = read_name(self.column(ColumnKind.TAX).name).terms
         self.derives_ids = ColumnKind.SOURCE_ID not in places
         # Spreadsheets leave out empty cells at the end of a row, but it must have these.
@@ -88,8 +92,8 @@ class RowBuilder:
         last = "price" if layout.columns[-1] == self.price else layout.columns[-1].kind
         self.last_field = last if last in AMBIGUOUS_IF_CUT and not settings.open_end else ""
         self.sections = sections.Sections(layout.context)
-        if (name := self.column(ColumnKind.TITLE)).evidence in (Evidence.WORD, Evidence.CELLS):
-            self.sections.add(name.name)  # “Red wines, Vintage, Price”
+        if title_column.evidence in (Evidence.WORD, Evidence.CELLS):
+            self.sections.add(title_column.name)  # “Red wines, Vintage, Price”
         self.headings = 0
         self._enter(layout.context)
 
@@ -121,6 +125,8 @@ class RowBuilder:
             built = self.convert(cells, line)
             if self.lookalikes.places and isinstance(built, RawRow):
                 self.lookalikes.add(built, cells)
+            if self.is_unit_open and isinstance(built, RawRow) and not cells[self.unit_place]:
+                self.cases.add(built, cells)
             if built:
                 yield built
 
@@ -180,6 +186,7 @@ class RowBuilder:
         if context.per != self.layout.context.per and not self.price.per:  # a heading says otherwise
             per = context.per
         self.unit = PriceUnit(per, context.pack)
+        self.is_unit_open = self.may_doubt_unit and not per and not is_pack(context.size)
         self.defaults: Fields = {name: "" for name in RawRow._fields if name != "line"}
         self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
         if ColumnKind.COLOUR not in self.places:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from pricing.catalogues.readers.columns import NAME_DETAILS, PRODUCER_KINDS, SIDE_FIELDS
+from pricing.catalogues.readers.columns import NAME_DETAILS, PRICE_KINDS, PRODUCER_KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.layout import Layout, column_keys
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.questions import Question
@@ -55,11 +55,27 @@ class LastReading:
             is_from_older_release = "waits" not in self._sheet
             return not (is_from_older_release or question.text in self._sheet["questions"])
         last = self._columns.get(question.place)
+        if question.is_about_reading:
+            return last is None
         return question.is_about_change and (last is None or last.was_clear)
+
+    def has_other_prices(self, guessed: Layout) -> bool:
+        """Returns whether the prices came from other columns, or from one that we would now ask about."""
+        price_kinds = {*PRICE_KINDS, ColumnKind.SALE_PRICE}
+        for place, last in self._columns.items():
+            column = guessed.columns[place]
+            if column.tied and column.resembles == ColumnKind.PRICE:
+                return True
+            if last.kind != column.kind and not price_kinds.isdisjoint({last.kind, column.kind}):
+                return True
+        return False
 
     def find_kept(self, guessed: Layout, questions: Sequence[Question]) -> dict[int, str]:
         """Returns the kinds that columns keep in spite of our guess, by place."""
-        questioned = {question.place for question in questions if not self.stops_file(question)}
+        questioned: set[int | None] = set()
+        for question in questions:
+            if not self.stops_file(question):
+                questioned.update((question.place, *question.rivals))
         chosen_kinds = {column.kind for column in guessed.columns if column.evidence is Evidence.CHOICE} - {""}
         has_ids = ColumnKind.SOURCE_ID in guessed.places
         kept = {}

@@ -7,6 +7,7 @@ rows before that point. Memory grows only with the IDs, by about thirty bytes ea
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from datetime import datetime
 from itertools import chain
 from typing import BinaryIO
@@ -14,15 +15,18 @@ from typing import BinaryIO
 from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.detect_format import detect_format, reject_unsupported
 from pricing.catalogues.readers.duplicates import Duplicates
+from pricing.catalogues.readers.example_rows import ExampleRows
 from pricing.catalogues.readers.guesses import guess_columns, recognize_with_brand
 from pricing.catalogues.readers.last_reading import LastReading, StoredSheets
-from pricing.catalogues.readers.layout import read_layout
+from pricing.catalogues.readers.layout import Layout, read_layout
 from pricing.catalogues.readers.options import JSON_FORMATS, FileSettings, Format
+from pricing.catalogues.readers.other_readings import ask_about_name, ask_about_price, ask_about_unit
 from pricing.catalogues.readers.product_lists import google, vivino, wine_searcher
 from pricing.catalogues.readers.questions import Question, ask_about_kept, ask_about_lookalikes, find_questions
 from pricing.catalogues.readers.rows import Rows
 from pricing.catalogues.readers.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.sheet_reports import SheetReport, describe_sheet
+from pricing.constants import TAX_UNKNOWN
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet
 from pricing.tables.text_stream import Text, open_texts
@@ -80,18 +84,22 @@ class Catalogue:
         table = TABLES[file_format]
         sheet = table.open_sheet(text, self._settings, self._keep_alive)
         guesses = table.recognize(sheet, table.kinds)
-        guessed = read_layout(sheet, guesses, self._settings)
-        questions = list(find_questions(sheet, guessed, self._settings)) if isinstance(sheet, ScannedSheet) else []
         last_reading = LastReading(sheet, file_format, self._last_sheets)
+        settings = self._settings
+        guessed = read_layout(sheet, guesses, settings)
+        if last_reading.has_other_prices(guessed):  # the merchant's own setting does not move a known list's price
+            settings = replace(settings, merchant_tax=TAX_UNKNOWN)
+            guessed = read_layout(sheet, guesses, settings)
+        questions = list(_ask_about_columns(sheet, guessed, settings))
         kept = last_reading.find_kept(guessed, questions)
-        layout = read_layout(sheet, guesses, self._settings, kept) if kept else guessed
+        layout = read_layout(sheet, guesses, settings, kept) if kept else guessed
 
         report = describe_sheet(sheet, layout, file_format)
         report.skipped = self._reason_to_skip(sheet) or layout.problem
         self.sheets.append(report)
         if report.skipped:
             if report.skipped == layout.problem and layout.is_price_list:
-                report.ask(layout.problem)
+                report.ask(Question(None, layout.problem))
             return
         builder = table.builder(sheet, layout, self._settings, self._now)
         rows_before, repeated_before = self._duplicates.rows, self._duplicates.repeated
@@ -99,10 +107,12 @@ class Catalogue:
             yield from self._read_sheet(builder, report)
             questions += self._ask_about_sheet(builder, report, rows_before, repeated_before)
         finally:  # the rows before an error may be imported
+            if all(question.place != builder.pack_place for question in questions):  # it would be the same question
+                questions += ask_about_unit(builder.cases, layout, settings, rows=report.rows)
             questions += ask_about_kept(guessed, kept)
             questions += ask_about_lookalikes(layout, builder.lookalikes.by_place)
             for question in questions:
-                report.ask(question.text, place=question.place, waits=last_reading.stops_file(question))
+                report.ask(question, waits=last_reading.stops_file(question))
             for place in kept:
                 report.columns[place].is_clear = False
 
@@ -115,12 +125,15 @@ class Catalogue:
     def _read_sheet(self, builder: RowBuilder, report: SheetReport) -> Rows:
         duplicates = self._duplicates
         rows_before = duplicates.rows
-        rows = duplicates.resolve(builder.rows())
+        examples = ExampleRows()
+        rows = examples.watch(duplicates.resolve(builder.rows()))
         report.lines_before = self._last_line
         try:
             yield from self._number_on(rows, report) if report.name else rows
         finally:
             report.rows, report.headings = duplicates.rows - rows_before, builder.headings
+            report.cases = len(builder.cases.rows)
+            report.examples = examples.pick(also=builder.cases.list_examples(report.rows))
 
     def _ask_about_sheet(
         self, builder: RowBuilder, report: SheetReport, rows_before: int, repeated_before: int
@@ -142,6 +155,14 @@ class Catalogue:
             if error.line is None:
                 raise
             raise UnreadableFileError(f"Sheet “{report.name}”, row {error.line}: {error.reason}") from error
+
+
+def _ask_about_columns(sheet: Sheet, guessed: Layout, settings: FileSettings) -> Iterator[Question]:
+    """Yields the questions that need no rows to be built. A documented format has none."""
+    if isinstance(sheet, ScannedSheet):
+        yield from find_questions(sheet, guessed, settings)
+        yield from ask_about_price(sheet, guessed, settings)
+        yield from ask_about_name(sheet, guessed)
 
 
 def open_catalogue(

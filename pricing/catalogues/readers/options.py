@@ -98,6 +98,8 @@ class FileSettings:
     # The ColumnKind or "" that a person chose, by sheet name and layout.column_keys. None: the sheet is left out.
     chosen_columns: Mapping[str, Mapping[str, str] | None] = field(default_factory=dict)
     shop: str = ""  # the merchant's name, which shop systems fill in as the brand of every product
+    merchant_tax: str = TAX_UNKNOWN  # the merchant's own setting; without `tax`, it chooses between price columns
+    is_written_by_us: bool = False  # from a shop's pages, so each price is for what its title names
 
     def __post_init__(self) -> None:
         allowed: tuple[tuple[str, str, frozenset[str] | set[str]], ...] = (
@@ -119,6 +121,10 @@ class FileSettings:
             raise ValueError("chosen_columns: this is not a choice of columns. Empty it, and choose them for a file.")
         if self.unsaid_size_ml is not None and self.unsaid_size_ml < 1:
             raise ValueError("unsaid_size_ml: the bottle size must be at least 1 ml.")
+
+    @property
+    def usual_tax(self) -> str:
+        return self.tax or self.merchant_tax
 
 
 def _are_choices(sheets: object) -> bool:

@@ -34,7 +34,11 @@ def choose_prices(columns: Sequence[Column], sheet: Sheet, settings: FileSetting
     if likeliest:
         price = likeliest[0]
         kinds[price.place] = _choose_kind(price, per, has_case_price=bool(cases))
-        if case := _find_case_price(price, cases):
+        case = _find_case_price(price, cases)
+        if case and kinds[price.place] == ColumnKind.CASE_PRICE:
+            # other_readings.py asks about a second case price. A tie would refuse the lists that we already import.
+            likeliest = [each for each in likeliest if each != case]
+        elif case:
             kinds[case.place] = ColumnKind.CASE_PRICE
         if sale := _find_sale_price(price, sales, settings):
             kinds[sale.place] = ColumnKind.SALE_PRICE
@@ -78,7 +82,7 @@ def _narrow(prices: list[Column], settings: FileSettings) -> list[Column]:
     preferences: tuple[Callable[[Column], object], ...] = (
         lambda each: each.evidence <= Evidence.NAME,
         lambda each: each.evidence <= Evidence.WORD,
-        lambda each: settings.tax and read_name(each.name).terms.tax == settings.tax,
+        lambda each: settings.usual_tax and read_name(each.name).terms.tax == settings.usual_tax,
         lambda each: each.per == PER_BOTTLE,
         lambda each: read_name(each.name).terms == NO_TERMS,
         lambda each: not each.currency or settings.currency in currencies_of(each.currency),
@@ -100,11 +104,7 @@ def _choose_kind(price: Column, per_in_title: str, *, has_case_price: bool) -> C
 
 
 def _find_case_price(price: Column, cases: list[Column]) -> Column | None:
-    """Returns the case price with the currency and terms of the price, if there is exactly one.
-
-    The price may be for a case too, as with “Case of 6” and “Case of 12”. Both then have the same kind, and the first
-    column of a kind is read.
-    """
+    """Returns the case price with the currency and terms of the price, if there is exactly one."""
     fitting = [each for each in cases if each != price and _have_same_terms(each, price)]
     return fitting[0] if len(fitting) == 1 else None
 

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import re
 from decimal import ROUND_HALF_UP, Decimal
+from functools import lru_cache
 
 from pricing import labels
 from pricing.catalogues.readers.availability import is_sold_out
 from pricing.constants import LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
 from pricing.money import CENT
-from pricing.money.amount_text import split_amount
+from pricing.money.amount_text import NUMBER, amount_of, split_amount
 from pricing.money.currency_marks import currencies_of
 from pricing.money.number_format import NumberStyle, count_decimals
 from pricing.text import fold
@@ -102,6 +103,16 @@ def is_no_price(text: str) -> bool:
 def is_amount(text: str) -> bool:
     """Returns whether a cell has a number other than zero, even if it proves to be no valid price."""
     return split_amount(text) is not None and not is_no_price(text)
+
+
+@lru_cache(maxsize=20_000)
+def estimate_amount(text: str) -> Decimal:
+    """Returns a cell's amount before the file's number format is known, or 0. Use it only to compare cells."""
+    cell = split_amount(text)
+    if cell is None or not cell.is_money:
+        return Decimal(0)
+    number = NUMBER.search(cell.number)
+    return amount_of(number) if number else Decimal(0)
 
 
 def read_currency(text: str, *, row_currency: str, default: str) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from pricing.catalogues.readers.availability import read_quantity
+from pricing.catalogues.readers.case_rows import is_sold_together
 from pricing.catalogues.readers.columns import LABELS, NAME_DETAILS, PRICE_KINDS
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.lookalikes import Lookalike
@@ -21,7 +22,6 @@ from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import read_name
 
-SOLD_TOGETHER = ("multipack", "bottle quantity", "sell unit")  # names of packs that the price is for
 TOPICS = {ColumnKind.SIZE: "the bottle size", ColumnKind.AVAILABILITY: "stock", ColumnKind.QUANTITY: "stock"}
 # A kind that is kept, and our guess for a file whose rows happen not to show that kind.
 IDLE_TODAY = (
@@ -37,11 +37,15 @@ class Question(NamedTuple):
     """A question about the column at `place`, or about the whole sheet.
 
     `is_about_change`: if the last file did not raise it, the cells now say something that the offers would lack.
+    `is_about_reading`: we use the column, but another reading of the sheet gives other offers. That reading may use
+    the columns at `rivals` instead.
     """
 
     place: int | None
     text: str
     is_about_change: bool = False
+    is_about_reading: bool = False
+    rivals: tuple[int, ...] = ()
 
 
 def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
@@ -97,7 +101,7 @@ def _ask_for_meaning(column: Column, cells: Sequence[str], layout: Layout) -> st
         label = LABELS[ColumnKind.PRODUCER_ABOVE]
         return f"Does an empty cell in “{column.title}” mean the producer above it? If so, choose “{label}”."
     if _may_be_stock_or_pack(column) and not _is_divisor_known(layout):
-        return f"Is “{column.title}” the stock, or the number of bottles in a case? {_give_examples(cells)}"
+        return f"Is “{column.title}” the stock, or the number of bottles in a case? {give_examples(cells)}"
     if column.kind == ColumnKind.PACK and layout.price and _is_unit_unclear(column, cells, layout):
         return f"Is “{layout.price.title}” the price of one bottle, or of all bottles in “{column.title}”?"
     return ""
@@ -120,7 +124,7 @@ def _is_unit_unclear(pack: Column, cells: Sequence[str], layout: Layout) -> bool
     name = read_name(pack.name).whole
     if ColumnKind.PRICE not in layout.places or ColumnKind.PRICE_PER in layout.places:
         return False
-    if any(together in name for together in SOLD_TOGETHER):
+    if is_sold_together(pack):
         return False
     is_case_size = kinds.PACK.rank(name) is not None  # unlike “Unit” above “6 x 75cl”, which is what is sold
     return any((read_quantity(cell) or 0) > 1 or (is_case_size and is_pack(cell)) for cell in set(cells))
@@ -134,9 +138,9 @@ def _ask_about_rival(column: Column, cells: Sequence[str], layout: Layout) -> st
 
 
 def _ask_about_topic(column: Column, cells: Sequence[str], topic: str) -> str:
-    return f"Is the column “{column.title}” about {topic}? {_give_examples(cells)}"
+    return f"Is the column “{column.title}” about {topic}? {give_examples(cells)}"
 
 
-def _give_examples(cells: Sequence[str]) -> str:
+def give_examples(cells: Sequence[str]) -> str:
     examples = ", ".join(f"“{cell[:30]}”" for cell in list(dict.fromkeys(cells))[:3])
     return f"It has values such as {examples}."

@@ -156,9 +156,11 @@ def test_two_possible_price_columns_are_refused():
         "New case price,Case price",
     ],
 )
-def test_the_first_of_two_case_prices_is_read(header):
-    [row] = whole(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600.00,900.00\n")
-    assert row.price == "600.00"
+def test_two_case_prices_are_asked_about(header):
+    [sheet] = take(f"Wine,Size,{header}\nMontrose 2016,6x75cl,600.00,900.00\n").sheets
+    [question] = sheet.questions
+    assert sheet.waits
+    assert all(f"“{name}”" in question for name in header.split(","))
 
 
 @pytest.mark.parametrize("first", ["Member case price", "Case of 12"])

@@ -29,7 +29,8 @@ ROWS = [
 
 
 def shop(*rows, hours=0, name="a"):
-    return send(name, *rows, hours=hours, head=HEAD, absent="withdraw", smallest_share=1)
+    chosen = {"": {"price": "price"}}  # a price is for the case that its title names
+    return send(name, *rows, hours=hours, head=HEAD, absent="withdraw", smallest_share=1, chosen_columns=chosen)
 
 
 def offers():

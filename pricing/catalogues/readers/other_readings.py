@@ -1,0 +1,127 @@
+"""Asks if a sheet can be read in another way that gives other offers, and no setting or choice decides. Pure.
+
+The other reading has another column as the price or the name, or takes the price for one bottle instead of a case.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from pricing.catalogues.readers.case_rows import CaseRows
+from pricing.catalogues.readers.columns import LABELS
+from pricing.catalogues.readers.layout import MAX_LISTED, Layout
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.prices import estimate_amount
+from pricing.catalogues.readers.questions import Question, give_examples
+from pricing.catalogues.readers.scanned_sheet import ScannedSheet
+from pricing.catalogues.readers.sections import read_size
+from pricing.money.currency_marks import currencies_of
+from pricing.tables.columns import Column, Evidence
+from pricing.tables.headers import PER_CASE, PER_LITRE, read_name
+from pricing.text import is_text
+
+
+def ask_about_price(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
+    """Asks which column is the price, if only a preference of ours has chosen it."""
+    price = layout.price
+    if price is None or price.evidence is Evidence.CHOICE:
+        return
+
+    currencies = _find_currencies(sheet, layout, settings)
+    rivals = []
+    for column in layout.columns:
+        if not _may_be_price_instead(column, price) or _is_in_other_currency(column, price, currencies):
+            continue
+        if not _is_ruled_out_by_tax(column, price, settings.usual_tax) and _has_other_amounts(column, price, sheet):
+            rivals.append(column)
+
+    if rivals:
+        titles = " or ".join(f"“{column.title}”" for column in (price, *rivals[:MAX_LISTED]))
+        text = f"Which column is the price that customers pay: {titles}?"
+        yield Question(price.place, text, is_about_reading=True, rivals=tuple(column.place for column in rivals))
+
+
+def ask_about_name(sheet: ScannedSheet, layout: Layout) -> Iterator[Question]:
+    """Asks which column is the name, if ours has only the header of one: “Item” above 1, 2 and 3."""
+    if ColumnKind.TITLE not in layout.places:
+        return
+    name = layout.columns[layout.places[ColumnKind.TITLE]]
+    cells = sheet.values(name.place)
+    if name.evidence is Evidence.CHOICE or not cells or _are_names(cells):
+        return
+
+    others = [column for column in layout.columns if column.kind in ("", ColumnKind.TITLE_REST)]
+    if any(_are_names(sheet.values(column.place)) for column in others):
+        text = f"Is “{name.title}” the wine name, or is the name in another column? {give_examples(cells)}"
+        yield Question(name.place, text, is_about_reading=True)
+
+
+def ask_about_unit(cases: CaseRows, layout: Layout, settings: FileSettings, *, rows: int) -> Iterator[Question]:
+    """Asks whether the price is for a bottle or a case, if more than a few of the sheet's `rows` depend on that."""
+    price = layout.price
+    assert price is not None  # the sheet has been read
+    is_unit_chosen = price.evidence is Evidence.CHOICE and ColumnKind.PRICE not in settings.columns
+    if is_unit_chosen or cases.are_few(rows):
+        return
+    text = (
+        f"Is “{price.title}” the price of one bottle or of the whole case, in a row with “{cases.cell[:60]}”?"
+        f" Choose “{LABELS[ColumnKind.BOTTLE_PRICE]}” or “{LABELS[ColumnKind.PRICE]}” for it."
+    )
+    yield Question(cases.place, text, is_about_reading=True)
+
+
+def _may_be_price_instead(column: Column, price: Column) -> bool:
+    """Returns whether an unused column is a price of the same thing. One that is `tied` has a question of its own."""
+    has_lost = not column.kind and column.resembles == ColumnKind.PRICE and column.evidence is not Evidence.NONE
+    if not has_lost or column.tied or column.per == PER_LITRE:
+        return False
+    if not column.per and read_size(column.name) not in ("", read_size(price.name)):  # “Magnum price”
+        return False
+    return column.per != PER_CASE or price.kind == ColumnKind.CASE_PRICE
+
+
+def _find_currencies(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> set[str]:
+    """Returns the currencies that the prices may be in."""
+    marks = {layout.context.currency or settings.currency}
+    if ColumnKind.CURRENCY in layout.places:
+        marks = set(sheet.values(layout.places[ColumnKind.CURRENCY])) or marks
+    currencies: set[str] = set()
+    for mark in filter(None, marks):
+        currencies |= currencies_of(mark, own=settings.currency)
+    return currencies
+
+
+def _is_in_other_currency(column: Column, price: Column, currencies: set[str]) -> bool:
+    """Returns whether a column repeats the price in another currency. Beside a mere “Btl”, it may be the only price."""
+    is_called_price = bool(read_name(price.name).bare or price.currency)
+    if not (column.currency and currencies and is_called_price):
+        return False
+    return currencies.isdisjoint(currencies_of(column.currency))
+
+
+def _is_ruled_out_by_tax(column: Column, price: Column, usual_tax: str) -> bool:
+    """Returns whether the two are a net and a gross price, and the merchant's setting for tax has chosen ours."""
+    ours, other = read_name(price.name), read_name(column.name)
+    if not usual_tax or other.terms.tax == usual_tax:
+        return False
+    if ours.terms.tax:
+        return ours.terms.tax == usual_tax
+    return bool(other.terms.tax) and other.bare == ours.bare  # “Price” beside “Price incl. VAT”
+
+
+def _has_other_amounts(column: Column, price: Column, sheet: ScannedSheet) -> bool:
+    for cells in sheet.product_cells():
+        amount = estimate_amount(cells[column.place])
+        if amount and amount != estimate_amount(cells[price.place]):
+            return True
+    return False
+
+
+def _are_names(cells: Sequence[str]) -> bool:
+    names = [cell for cell in cells if is_text(cell) and not _is_code(cell)]
+    return len(names) * 2 > len(cells)
+
+
+def _is_code(cell: str) -> bool:
+    """Returns True for “BDX-0412”."""
+    return " " not in cell and any(map(str.isdigit, cell))

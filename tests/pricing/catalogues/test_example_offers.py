@@ -1,0 +1,140 @@
+"""“Choose columns”, the dry run and the report show a few offers that a list gives."""
+
+from io import StringIO
+
+import pytest
+from django.core.management import CommandError, call_command
+from django.urls import reverse
+
+from pricing import labels
+from pricing.catalogues import column_choices, report
+from pricing.catalogues.readers import example_rows
+from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
+from tests.helpers.catalogues.columns import RIGHTS, open_choice, table
+from tests.helpers.catalogues.importing import csv, go_on, taken
+from tests.helpers.catalogues.reading import take
+from tests.helpers.pricing.admin import staff
+
+CASES = csv(
+    "Hollin Barolo (OWC 6),2019,75cl,72.00,",
+    "Marten Rioja,2018,150cl,30.00,25.00",
+    "Falk Riesling (OWC),2020,75cl,45.00,",
+    head="Wine,Vintage,Size,Price,Special Offer",
+)
+
+
+@pytest.fixture
+def shop():
+    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
+
+
+def shown_offers(response):
+    [form] = response.context["forms"]
+    return [(offer.wine, offer.vintage, offer.size.replace("\xa0", " "), offer.price) for offer in form.result.examples]
+
+
+@pytest.mark.parametrize("rows_at_once", [2, 100])
+def test_the_cheapest_and_the_dearest_are_bottles_of_wine_in_stock(monkeypatch, rows_at_once):
+    monkeypatch.setattr(example_rows, "ROWS_AT_ONCE", rows_at_once)
+    data = table(
+        "Wine;Size;Price;Stock",
+        *["Marten Rioja 2019;75cl;30,00;5"] * 3,
+        "Corkscrew;;2,00;5",
+        "Falk Riesling 2019;12 x 75cl;120,00;5",
+        "Falk Silvaner 2019;75cl;5,00;0",
+        "Hollin Barolo 1990;75cl;1.200,00;5",
+        "Hollin Barolo 2019;6 x 75cl;2.400,00;5",
+        "Marten Rioja 2018;75cl;31,00;5",
+    )
+    [sheet] = take(data).sheets
+    assert [(each.row.line, each.is_cheapest, each.is_dearest) for each in sheet.examples] == [
+        *((2, False, False), (3, False, False), (4, False, False)),
+        *((6, True, False), (8, False, True)),
+    ]
+
+
+def test_unused_columns_with_amounts_are_noted():
+    data = table(
+        "Wine,Price,Special Offer,Drink from,Shelf,Featured",
+        "Hollin Barolo 2019,70,-,2030,A3,1",
+        "Marten Rioja 2019,14,12.50,2028,B1,0",
+    )
+    [sheet] = take(data).sheets
+    assert [column.name for column in sheet.columns if column.has_amounts] == ["Special Offer"]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_an_operator_sees_what_each_choice_would_publish_and_the_report_agrees(client, shop):
+    file = taken(shop, CASES)
+    staff(client, *RIGHTS)
+    address, guess = open_choice(client, file)
+    proposed = client.get(address)
+    assert shown_offers(proposed) == [
+        ("Hollin Barolo (OWC 6)", "2019", "6 × 75 cl", "$12.00"),
+        ("Marten Rioja", "2018", "1.5 l", "$30.00"),
+        ("Falk Riesling (OWC)", "2020", "75 cl", "No offer"),
+    ]
+    assert "$12.00" in proposed.text
+    assert "Unused columns with amounts: “Special Offer” (25.00)" in proposed.text
+
+    per_bottle = guess | {"sheet0-column_3": "bottle_price"}
+    tried = client.post(address, per_bottle | {"show": "Show offers"})
+    assert [offer[2:] for offer in shown_offers(tried)] == [
+        ("75 cl", "$72.00"),
+        ("1.5 l", "$30.00"),
+        ("75 cl", "$45.00"),
+    ]
+    assert (CatalogueFile.objects.count(), CatalogueSettings.objects.get().chosen_columns) == (1, {})
+
+    client.post(address, per_bottle)
+    imported = go_on(CatalogueFile.objects.latest("pk"))
+    assert sorted(AnyOffer.objects.values_list("price_usd", flat=True)) == [30, 45, 72]
+    page = client.get(reverse("admin:pricing_cataloguefile_change", args=[imported.pk]))
+    assert page.context["sheets"][0].examples == tried.context["forms"][0].result.examples
+    assert "$72.00" in page.text
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_page_says_why_it_shows_no_offers(client, shop, monkeypatch):
+    file = taken(shop, CASES)
+    staff(client, *RIGHTS)
+    address, guess = open_choice(client, file)
+    assert labels.COLUMNS_NOT_SHOWN in client.post(address, guess | {"sheet0-column_3": "", "show": "1"}).text
+    monkeypatch.setattr(column_choices, "MAX_TRIAL_SECONDS", -1)
+    assert labels.TRIAL_TOO_LONG in client.get(address).text
+    CataloguePiece.objects.all().delete()
+    assert labels.TRIAL_FILE_GONE in client.get(address).text
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_dry_run_shows_the_offers_of_a_refused_list(shop, tmp_path):
+    (path := tmp_path / "list.csv").write_bytes(CASES)
+    with pytest.raises(CommandError):
+        call_command("import_catalogue", shop.pk, str(path), "--dry-run", stdout=(out := StringIO()))
+    assert "Line 2: Hollin Barolo (OWC 6) · 2019 · 6 × 75\xa0cl · $12.00. The cheapest." in out.getvalue()
+    assert "“Special Offer”" in out.getvalue()
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_report_names_the_few_cases_of_a_long_list(shop):
+    rows = ["Marten Rioja,2018,30"] * 20 + ["Hollin Barolo (Case of 6),2019,420", "Falk Riesling,2020,90"]
+    file = taken(shop, csv(*rows, head="Wine,Vintage,Price"))
+    [sheet] = report.as_json(file)["sheets"]
+    assert (file.status, sheet["notes"]) == ("done", [labels.CASE_ROWS.format(count=1)])
+    assert sheet["examples"][-2] == {
+        **{"line": 22, "wine": "Hollin Barolo (Case of 6)", "vintage": "2019", "bottles": 6, "size_ml": 750},
+        **{"bottle_price": "70.00", "currency": "USD", "note": ""},
+    }
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_merchants_own_tax_setting_chooses_the_gross_price(shop):
+    Merchant.objects.update(tax="included")
+    file = taken(shop, csv("Marten Rioja,2018,25,30", head="Wine,Vintage,Unit Price,Unit Price Incl. VAT"))
+    assert AnyOffer.objects.get().price_usd == 30
+    assert "merchant_tax" not in file.settings["file"]  # the previous release would fail on it
