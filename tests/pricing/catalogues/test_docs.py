@@ -5,7 +5,9 @@ import re
 import pytest
 from django.conf import settings
 
+from pricing.catalogues.importer import MAX_ROWS_OF_NAME
 from pricing.catalogues.readers.availability import AVAILABLE_WORDS, UNAVAILABLE_WORDS
+from pricing.catalogues.readers.case_rows import MAX_FEW_CASES, ROWS_PER_CASE
 from pricing.catalogues.readers.columns import PRICE_KINDS
 from pricing.catalogues.readers.product_lists.wine_searcher import WINE_SEARCHER_ORDER
 from pricing.catalogues.readers.rows import MAX_ID_LENGTH
@@ -34,6 +36,8 @@ def test_the_guide_has_the_limits_and_encodings():
         f"at most {settings.CATALOGUE_MAX_TEXT_BYTES:,} bytes and {settings.CATALOGUE_MAX_ROWS:,} rows",
         f"at most {settings.CATALOGUE_MAX_INFLATION} times as long as packed",
         f"at most {MAX_COLUMNS} columns, and a workbook {MAX_SHEETS} sheets",
+        f"At most {MAX_ROWS_OF_NAME:,} rows may have the same name",
+        f"at most {MAX_FEW_CASES} rows, and one row in {ROWS_PER_CASE}",
         f"Up to {MAX_HEADER_LINE} lines",
         f"at most {MAX_ID_LENGTH} characters",
         f"`{WINE_SEARCHER_ORDER}`",
