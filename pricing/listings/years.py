@@ -12,7 +12,7 @@ from pricing import labels
 from pricing.models import Listing, Merchant
 from pricing.names.details import OLDEST_USUAL_VINTAGE, Vintage
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing
-from pricing.names.stated_years import SettledYears, choose_year
+from pricing.names.stated_years import SettledYears, StatedYears, choose_year
 
 
 def settle_years(merchant: Merchant, prices: Sequence[ListedPrice], stored: Mapping[str, Listing]) -> list[ListedPrice]:
@@ -65,6 +65,8 @@ def _settle(
     has_stored_years = listing is not None and bool(listing.years)
     if not years.disagree and not has_stored_years:
         return new
+    if listing and _was_misread(listing, listed.title, years):
+        return new
 
     old = _recall(listing) if listing else _recall_namesake(listed, years.field, namesakes)
     has_siblings = any(_are_siblings(listed, other) for other in sent)
@@ -72,6 +74,11 @@ def _settle(
     if vintage == listed.vintage:
         return new
     return replace(new, listed=replace(listed, vintage=vintage))
+
+
+def _was_misread(listing: Listing, title: str, years: StatedYears) -> bool:
+    """Returns whether the same title is stored with a year that is no vintage, such as that of “(2024 release)”."""
+    return listing.title == title and years.title is None and _recall(listing).title is not None
 
 
 def _recall_namesake(listed: ListingDetails, field: int, namesakes: Sequence[Listing]) -> SettledYears | None:

@@ -228,3 +228,14 @@ def test_a_shared_or_new_barcode_or_another_bottling_keeps_no_wine(title, barcod
     other = f"2;Hollin Syrah 2020;{barcode_of_other_wine};30"
     wine_id = send("a", f"1;{SAUVIGNON};{BARCODE};20", other, head=WITH_BARCODES)[20]
     assert send("a", f"1;{title};{barcode};20", other, head=WITH_BARCODES, day=1)[20] not in (wine_id, None)
+
+
+def test_a_listing_that_is_stored_with_its_year_of_release_gets_its_vintage(monkeypatch):
+    row = f"1;{MONTHELIE} (2024 release);2016;40"
+    with monkeypatch.context() as as_before:
+        as_before.setattr("pricing.names.listed.has_only_release_year", lambda _: False)
+        as_before.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 8)
+        misread = send("a", row, head=HEAD)[40]
+    right = send("a", row, head=HEAD, day=1)[40]
+    assert (Wine.objects.get(pk=misread).vintage, Wine.objects.get(pk=right).vintage) == (2024, 2016)
+    assert (prices_of(misread), prices_of(right)) == ([], [40])
