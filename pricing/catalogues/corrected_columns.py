@@ -17,6 +17,8 @@ from django.db.models import Exists, OuterRef, Q
 from pricing import callbacks
 from pricing.catalogues import leases
 from pricing.catalogues.readers.layout import column_keys
+from pricing.corrections.errors import CorrectionError
+from pricing.corrections.services import merge
 from pricing.listings import identify, services, wine_store
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.wines import describe
@@ -63,17 +65,26 @@ def find_unconfirmed(file: CatalogueFile) -> list[str]:
 
 
 def return_to_known_wines(file: CatalogueFile, *, now: datetime) -> None:
-    """Moves each corrected listing to the wine that we knew already, if its false price had added a second one.
-
-    The false price stays in the history of the second wine.
-    """
+    """Moves each corrected listing to the wine that we knew already, if its false price had added a second one."""
     for listing in _find_on_second_wines(file):
-        with transaction.atomic(), suppress(services.MismatchError):  # the known wine has just been retired
+        # These errors mean that somebody is correcting one of the wines right now.
+        with suppress(services.MismatchError, CorrectionError), transaction.atomic():
             leases.renew(file)
             if known := identify.find_other_wine(listing, now=now):
-                services.match(
-                    listing_id=listing.pk, wine_id=known.id, by=f"file {file.pk}", now=now, matched_by=MatchedBy.NAME
-                )
+                _move(listing, known.id, by=f"file {file.pk}", now=now)
+
+
+def _move(listing: Listing, known_id: str, *, by: str, now: datetime) -> None:
+    """Moves the listing alone, so that its false price stays out of the known wine's history.
+
+    But alerts for the second wine would then wait in vain. A merge takes them along, and the history too.
+    """
+    assert listing.wine_id is not None
+    has_alerts = Wine.objects.filter(pk=listing.wine_id, pk__in=callbacks.wines_chosen_for_alerts()).exists()
+    if has_alerts:
+        merge(wine_id=listing.wine_id, into_id=known_id, now=now, is_automatic=True)
+    else:
+        services.match(listing_id=listing.pk, wine_id=known_id, by=by, now=now, matched_by=MatchedBy.NAME)
 
 
 def _find_on_second_wines(file: CatalogueFile) -> list[Listing]:

@@ -236,6 +236,8 @@ def test_a_listing_that_is_stored_with_its_year_of_release_gets_its_vintage(monk
         as_before.setattr("pricing.names.listed.has_only_release_year", lambda _: False)
         as_before.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 8)
         misread = send("a", row, head=HEAD)[40]
+    create_alert(misread, "35.00")
     right = send("a", row, head=HEAD, day=1)[40]
+    assert subjects() == []
     assert (Wine.objects.get(pk=misread).vintage, Wine.objects.get(pk=right).vintage) == (2024, 2016)
     assert (prices_of(misread), prices_of(right)) == ([], [40])

@@ -3,12 +3,24 @@
 import pytest
 from django.urls import reverse
 
+from alerts.models import Alert
 from pricing.catalogues import report
 from pricing.catalogues.open_questions import find_open_questions, find_remedy
-from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, CatalogueSettings, Listing, Merchant, Wine
+from pricing.models import (
+    IN_CATALOGUE,
+    AnyOffer,
+    CatalogueFile,
+    CatalogueSettings,
+    Listing,
+    Merchant,
+    PriceHistory,
+    Wine,
+)
+from tests.helpers import cast
 from tests.helpers.catalogues.columns import BRANDS, RIGHTS, imported_by_older_release, open_choice
 from tests.helpers.catalogues.importing import at, counts, csv, go_on, shelf, taken
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.watched_lists import create_alert, subjects
 from tests.helpers.pricing.admin import staff
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -164,3 +176,25 @@ def test_a_corrected_listing_returns_to_the_known_wine(correct, false_price):
     listings = Listing.objects.filter(title="Hollin Barolo")
     assert len(set(listings.values_list("wine", "matched_by"))) == 1
     assert counts(taken(second, data, hours=24)) == {"unchanged": 2}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_alert_on_second", [False, True])
+def test_alerts_follow_a_corrected_listing_and_hear_only_of_true_prices(correct, has_alert_on_second):
+    first, second = (Merchant.objects.create(pk=f"mch_{n}", name=f"Cave {n}", currency="USD") for n in (1, 2))
+    taken(first, csv("Hollin Barolo,2019,160", head="Name,Vintage,Price"))
+    known = Wine.objects.get()
+    head = "Name,Vintage,Btl,USD"
+    file = taken(second, csv("Hollin Barolo,2019,30,155", head=head), chosen_columns={"": {"btl": "bottle_price"}})
+    create_alert(known.pk, "140.00")
+    if has_alert_on_second:
+        cast.alert("25.00", wine=Wine.objects.exclude(pk=known.pk).get(), owner="bob")
+
+    correct(file, {"sheet0-column_2": "quantity", "sheet0-column_3": "price"})
+    assert subjects() == []
+    assert set(Alert.objects.values_list("wine", flat=True)) == {known.pk}
+    assert PriceHistory.objects.filter(wine=known, price_usd=30).exists() == has_alert_on_second
+
+    taken(second, csv("Hollin Barolo,2019,30,135", head=head), hours=24)
+    [subject] = subjects()
+    assert "$135.00" in subject
