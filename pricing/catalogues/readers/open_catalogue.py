@@ -125,7 +125,7 @@ class Catalogue:
     def _read_sheet(self, builder: RowBuilder, report: SheetReport) -> Rows:
         duplicates = self._duplicates
         rows_before = duplicates.rows
-        examples = ExampleRows()
+        examples = ExampleRows(self._settings.decimal_sign)
         rows = examples.watch(duplicates.resolve(builder.rows()))
         report.lines_before = self._last_line
         try:

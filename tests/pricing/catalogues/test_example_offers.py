@@ -53,6 +53,14 @@ def test_the_cheapest_and_the_dearest_are_bottles_of_wine_in_stock(monkeypatch, 
     ]
 
 
+def test_computed_prices_are_ranked_by_their_value_and_two_currencies_not_at_all():
+    rows = ("Marten Rioja 2019,12.348", "Hollin Barolo 2019,70.5")
+    [sheet] = take(table("Wine,Price", *rows)).sheets
+    assert [(each.is_cheapest, each.is_dearest) for each in sheet.examples] == [(True, False), (False, True)]
+    [sheet] = take(table("Wine,Price", "Marten Rioja 2019,140 SEK", "Hollin Barolo 2019,70 EUR")).sheets
+    assert [(each.is_cheapest, each.is_dearest) for each in sheet.examples] == [(False, False)] * 2
+
+
 def test_unused_columns_with_amounts_are_noted():
     data = table(
         "Wine,Price,Special Offer,Drink from,Shelf,Featured",
