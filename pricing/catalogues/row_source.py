@@ -30,7 +30,7 @@ from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
 from pricing.constants import TAX_UNKNOWN
-from pricing.models import CatalogueFile, CatalogueSettings
+from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
 from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
 from pricing.tables.decoding import encoding_named
 from pricing.tables.limits import FileLimits, UnreadableFileError
@@ -103,6 +103,14 @@ def _has_open_end(merchant_id: str) -> bool:
     return bool(last) or not done.exists()
 
 
+def _is_from_pages(file: CatalogueFile) -> bool:
+    """Returns whether we have written the file ourselves, from a followed shop's product pages."""
+    assert file.settings is not None
+    if file.is_sent:
+        return False
+    return PriceSource.objects.filter(pk=file.settings["source"], kind=PriceSource.Kind.SITEMAP).exists()
+
+
 class CatalogueReader:
     """Reads one file once and counts its rows. `remarks` has the first rows that could not be read."""
 
@@ -113,7 +121,7 @@ class CatalogueReader:
             chosen_columns=file.settings.get("chosen_columns", {}),
             shop=file.merchant.name,
             merchant_tax=file.settings.get("merchant_tax", TAX_UNKNOWN),
-            is_written_by_us=file.is_from_pages,
+            is_written_by_us=_is_from_pages(file),
         )
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []

@@ -245,11 +245,6 @@ class CatalogueFile(models.Model):
         return bool((self.settings or {}).get("lapses_unpriced"))
 
     @property
-    def is_from_pages(self) -> bool:
-        """Returns whether we have written it ourselves, from a shop's pages. Only such a file has this setting."""
-        return "lapses_unpriced" in (self.settings or {})
-
-    @property
     def is_correction(self) -> bool:
         """Returns whether it is the first file since a person changed how the merchant's columns are read."""
         return bool((self.settings or {}).get("correction"))

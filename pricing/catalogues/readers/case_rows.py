@@ -21,7 +21,7 @@ from pricing.tables.headers import read_name
 MAX_FEW_CASES = 50
 ROWS_PER_CASE = 20
 SOLD_TOGETHER = ("multipack", "bottle quantity", "sell unit")  # names of packs that the price is for
-_COUNT_TIMES_SIZE = re.compile(r"[0-9]\s*[x×*/]\s*[0-9]", re.IGNORECASE)  # “6 x 75cl” is what is sold
+_COUNT_TIMES_SIZE = re.compile(r"[0-9]\s*[x×*/]\s*[0-9]", re.IGNORECASE)  # says what is sold
 
 
 class CaseRows:
@@ -56,15 +56,25 @@ class CaseRows:
     def _find_doubtful_column(self, cells: Sequence[str]) -> Column | None:
         """Returns the column in which the row may name a case, unless its cells say that this case is what is sold."""
         title, size, pack = cells[self._title.place], cells[self._size.place], cells[self._pack.place]
+        if _COUNT_TIMES_SIZE.search(size):  # “6 x 75cl”
+            return None
         if is_pack(size):
-            is_size_column = self._size.evidence is not Evidence.CELLS  # unlike “Comes in” above “OWC 12”
-            return None if is_size_column or _COUNT_TIMES_SIZE.search(size) else self._size
+            if self._size.evidence is Evidence.CELLS:  # “Comes in” above “OWC 12”
+                return self._size
+            return None  # “Size” above “Case of 6”
+
         if pack not in ("", "1"):
-            is_sold = self._pack.evidence is Evidence.CHOICE or is_sold_together(self._pack)
-            return None if is_sold or _COUNT_TIMES_SIZE.search(pack) else self._pack
-        if may_name_case(title):
-            return None if not size and _COUNT_TIMES_SIZE.search(title) else self._title
-        return None
+            if self._pack.evidence is Evidence.CHOICE or is_sold_together(self._pack):  # “Multipack” above 6
+                return None
+            if _COUNT_TIMES_SIZE.search(pack):  # “Unit” above “6 x 75cl”
+                return None
+            return self._pack  # “Comes in” above “OWC 12”, beside a size
+
+        if not may_name_case(title):
+            return None
+        if not size and _COUNT_TIMES_SIZE.search(title):  # “Talbot 6 x 75cl”, where the name has the only size
+            return None
+        return self._title  # “Talbot (OWC 6)”
 
 
 def is_sold_together(pack: Column) -> bool:

@@ -17,7 +17,7 @@ from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.sections import read_size
 from pricing.money.currency_marks import currencies_of
 from pricing.tables.columns import Column, Evidence
-from pricing.tables.headers import PER_CASE, PER_LITRE, read_name
+from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
 from pricing.text import is_text
 
 
@@ -30,9 +30,13 @@ def ask_about_price(sheet: ScannedSheet, layout: Layout, settings: FileSettings)
     currencies = _find_currencies(sheet, layout, settings)
     rivals = []
     for column in layout.columns:
-        if not _may_be_price_instead(column, price) or _is_in_other_currency(column, price, currencies):
+        if not _may_be_price_instead(column, price):
             continue
-        if not _is_ruled_out_by_tax(column, price, settings.usual_tax) and _has_other_amounts(column, price, sheet):
+        if _is_in_other_currency(column, price, currencies):
+            continue
+        if _is_ruled_out_by_tax(column, price, settings.usual_tax):
+            continue
+        if _has_other_amounts(column, price, sheet):
             rivals.append(column)
 
     if rivals:
@@ -60,24 +64,40 @@ def ask_about_unit(cases: CaseRows, layout: Layout, settings: FileSettings, *, r
     """Asks whether the price is for a bottle or a case, if more than a few of the sheet's `rows` depend on that."""
     price = layout.price
     assert price is not None  # the sheet has been read
-    is_unit_chosen = price.evidence is Evidence.CHOICE and ColumnKind.PRICE not in settings.columns
-    if is_unit_chosen or cases.are_few(rows):
+    if _is_unit_chosen(price, settings) or cases.are_few(rows):
         return
     text = (
         f"Is “{price.title}” the price of one bottle or of the whole case, in a row with “{cases.cell[:60]}”?"
-        f" Choose “{LABELS[ColumnKind.BOTTLE_PRICE]}” or “{LABELS[ColumnKind.PRICE]}” for it."
+        f" Use the column as “{LABELS[ColumnKind.BOTTLE_PRICE]}” if it is for one bottle,"
+        f" and as “{LABELS[ColumnKind.PRICE]}” if it is for the whole case."
     )
     yield Question(cases.place, text, is_about_reading=True)
 
 
+def _is_unit_chosen(price: Column, settings: FileSettings) -> bool:
+    if ColumnKind.PRICE in settings.columns:  # {"price": "Preis"} names the column, but not what its price is for
+        return False
+    return price.evidence is Evidence.CHOICE
+
+
 def _may_be_price_instead(column: Column, price: Column) -> bool:
-    """Returns whether an unused column is a price of the same thing. One that is `tied` has a question of its own."""
-    has_lost = not column.kind and column.resembles == ColumnKind.PRICE and column.evidence is not Evidence.NONE
-    if not has_lost or column.tied or column.per == PER_LITRE:
+    """Returns whether an unused column is another price of the same thing."""
+    if column.kind or column.resembles != ColumnKind.PRICE:  # “Vintage”, “Cost price”, “Glass price”
         return False
-    if not column.per and read_size(column.name) not in ("", read_size(price.name)):  # “Magnum price”
+    if column.evidence is Evidence.NONE:  # “Price note” above texts
         return False
-    return column.per != PER_CASE or price.kind == ColumnKind.CASE_PRICE
+    if column.tied:  # questions.py asks about it
+        return False
+    if column.per == PER_LITRE:
+        return False
+    if column.per == PER_CASE:  # “Case price” competes with “Member case price”, but not with a bottle's price
+        return price.kind == ColumnKind.CASE_PRICE
+    if column.per == PER_BOTTLE:
+        return True
+    size = read_size(column.name)
+    if size:  # “Magnum price”
+        return size == read_size(price.name)
+    return True
 
 
 def _find_currencies(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> set[str]:
@@ -92,21 +112,28 @@ def _find_currencies(sheet: ScannedSheet, layout: Layout, settings: FileSettings
 
 
 def _is_in_other_currency(column: Column, price: Column, currencies: set[str]) -> bool:
-    """Returns whether a column repeats the price in another currency. Beside a mere “Btl”, it may be the only price."""
-    is_called_price = bool(read_name(price.name).bare or price.currency)
-    if not (column.currency and currencies and is_called_price):
+    """Returns whether a column only repeats the price in another currency: “Price EUR” beside “Price” in dollars."""
+    if not column.currency:
+        return False
+    if not currencies:  # we don't know the list's own
+        return False
+    if not read_name(price.name).bare and not price.currency:  # beside “Btl”, “HKD” may be the only price
         return False
     return currencies.isdisjoint(currencies_of(column.currency))
 
 
 def _is_ruled_out_by_tax(column: Column, price: Column, usual_tax: str) -> bool:
-    """Returns whether the two are a net and a gross price, and the merchant's setting for tax has chosen ours."""
+    """Returns whether the merchant's setting for tax has decided between a net and a gross price."""
     ours, other = read_name(price.name), read_name(column.name)
-    if not usual_tax or other.terms.tax == usual_tax:
+    if not usual_tax:
         return False
-    if ours.terms.tax:
-        return ours.terms.tax == usual_tax
-    return bool(other.terms.tax) and other.bare == ours.bare  # “Price” beside “Price incl. VAT”
+    if other.terms.tax == usual_tax:  # the setting speaks for the other column
+        return False
+    if ours.terms.tax == usual_tax:  # “with tax” has chosen “Price incl. VAT”
+        return True
+    if other.terms.tax:  # “without tax” has chosen “Price” over “Price incl. VAT”, but not over “Shop price incl. VAT”
+        return other.bare == ours.bare
+    return False
 
 
 def _has_other_amounts(column: Column, price: Column, sheet: ScannedSheet) -> bool:
