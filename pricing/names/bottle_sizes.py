@@ -174,9 +174,11 @@ _CASE = (
 )
 _ORIGINAL = r"(?:in\s+)?(?:original\s+)?(?:wooden\s+)?"
 _ORIGINAL_CASE = re.compile(rf"\b(?:in\s+)?(?:{_WOODEN}|(?:(?:original|wooden)\s+)+(?:case|box|carton))\b")
-# A word for a case, a number from 2 to 49, or a multiplication.
 _ABOUT_CASE = re.compile(
-    rf"\b(?:{_CASE}|kit|combo|dozen)(?![a-z])|(?<![0-9])0?(?:[2-9]|[1-4][0-9])(?![0-9%])|(?<![a-z])x(?![a-z])"
+    rf"""\b(?:{_CASE}|kit|combo|dozen)(?![a-z])
+       | (?<![0-9.,])0?(?:[2-9]|[1-4][0-9])(?![0-9%]|[.,][0-9])  # a count from 2 to 49
+       | (?<![a-z])x(?![a-z])""",
+    re.VERBOSE,
 )
 _OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*/|\s+(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
 _DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"

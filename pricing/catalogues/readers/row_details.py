@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from pricing.catalogues.readers.packs import try_read_packing
+from pricing.catalogues.readers.packs import is_pack, try_find_packing, try_read_packing
 from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow
 from pricing.names.bottle_sizes import may_name_case
 from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.products import is_mixed_case
+
+LWIN_WITH_PACK = 18  # digits
 
 
 def read_details(row: RawRow) -> ListingDetails:
@@ -22,9 +24,11 @@ def count_bottles(row: RawRow) -> int:
     """Returns how many bottles the row's price is for. It is quick enough for every row of a file."""
     if row.price_per == PER_BOTTLE:
         return 1
-    if may_name_case(row.title):
+    if len(row.lwin) >= LWIN_WITH_PACK:
         return read_details(row).terms.bottles
     packing = try_read_packing(row.size)
+    if not is_pack(row.size) and may_name_case(row.title):
+        packing = try_find_packing(row.title)
     return packing.pack if packing else 1
 
 

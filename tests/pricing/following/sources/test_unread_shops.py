@@ -25,7 +25,8 @@ def wines(count, *, year=2019, size="", price="20.00", stock="in stock"):
 
 def send(*rows, hours=0):
     merchant, _ = Merchant.objects.get_or_create(id="mch_a", name="Shop A")
-    return taken(merchant, csv(*rows, head=HEAD), hours=hours)
+    chosen = {"": {"price": "price"}}  # a price is for the case that its title names
+    return taken(merchant, csv(*rows, head=HEAD), hours=hours, chosen_columns=chosen)
 
 
 def alarms(now=None):
