@@ -54,8 +54,13 @@ YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?:er)?(?![\w/]|[.,][
 SEVERAL_YEARS = re.compile(r"(?<![\w.,/])(?:19|20)?[0-9]{2}(?:/(?:19|20)?[0-9]{2})+(?![\w/])")  # 09/10
 # “’21”, but not the “’61” of a brand.
 SHORT_YEAR = re.compile(r"(?<![\w'])'([0-2789][0-9])(?![\w'/%]|[.,][0-9])")
-_MONTH = r"(?:jan|feb|fev|mar|apr|avr|may|mai|jun|jui|jul|aug|aou|sep|oct|okt|nov|dec|dez)[a-z]*"
-_UP_TO_YEAR = rf"[.:]?\s+(?:(?:in|en|on)\s+)?(?:[0-9]{{1,2}}\s+)?(?:{_MONTH}[.,]?\s+)?"  # “: 4 Apr ”
+_RECENT_YEAR = r"(?:19|20)[0-9]{2}"
+_MONTH = (
+    r"(?:jan|january|feb|february|mar|march|apr|april|may|june?|july?|aug|august|sept?|september|oct|october"
+    r"|nov|november|dec|december)"
+)
+# What stands between an event and its year, as in “disgorgement date: 4 Apr 2022”.
+_UP_TO_YEAR = rf"(?:\s+date)?[.:]?\s+(?:(?:in|en|on)\s+)?(?:[0-9]{{1,2}}\s+)?(?:{_MONTH}[.,]?\s+)?"
 # The year of a brand, of a later event in the bottle's life, or of most of the wine in a non-vintage blend.
 _BEFORE_OTHER_YEAR = re.compile(
     rf"""\b(?:
@@ -66,11 +71,13 @@ _BEFORE_OTHER_YEAR = re.compile(
     )$""",
     re.VERBOSE,
 )
-_AFTER_OTHER_YEAR = re.compile(r"\s+disgorgement\b")
+_AFTER_OTHER_YEAR = re.compile(r"\s+disgorgement[)\]]")  # “(2022 disgorgement)”
 # A year of release. Some shops mean the vintage by it, so it counts as that if nothing else states one.
 RELEASE = re.compile(
-    rf"""\b(?:19|20)[0-9]{{2}}\s+(?:(?:late|library|ex\s+[a-z]+)\s+)?released?\b(?!{_UP_TO_YEAR}[0-9]{{4}})
-       | (?:\breleased|(?<=[(\[])release){_UP_TO_YEAR}(?:19|20)[0-9]{{2}}\b""",
+    rf"""\b{_RECENT_YEAR}\s+released?\b(?!{_UP_TO_YEAR}{_RECENT_YEAR})  # “2024 release”
+       | (?<=[(\[]){_RECENT_YEAR}\s+(?:late|library|ex\s+[a-z]+)\s+release\b  # “(2024 ex-château release)”
+       | (?:\breleased|\brelease(?=\s+date)|(?<=[(\[])release){_UP_TO_YEAR}{_RECENT_YEAR}\b  # “released May 2024”
+    """,
     re.VERBOSE,
 )
 OLDEST_USUAL_VINTAGE = 1950  # beside another year, an older one is part of the name

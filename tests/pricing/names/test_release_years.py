@@ -10,7 +10,7 @@ from pricing.names.matching import describe_listing
     ("title", "field", "year", "name"),
     [
         ("Château Lestage (2024 release)", "2016", 2016, "Château Lestage"),
-        ("Château Lestage 2024 ex-château release", "2016", 2016, "Château Lestage"),
+        ("Château Lestage (2024 ex-château release)", "2016", 2016, "Château Lestage"),
         ("Château Lestage, released in May 2024", "2016", 2016, "Château Lestage"),
         ("Château Lestage 2016 (Release 2024)", "", 2016, "Château Lestage"),
         ("Château Lestage 2016 released 2024", "", 2016, "Château Lestage"),
@@ -18,7 +18,13 @@ from pricing.names.matching import describe_listing
         ("Duval Brut (Disgorged Apr 2022)", "2015", 2015, "Duval Brut (Disgorged Apr 2022)"),
         ("Duval Brut (2022 disgorgement)", "2015", 2015, "Duval Brut (2022 disgorgement)"),
         ("Duval Brut (Disgorged 4 April 2019, Released Dec 2019)", "2005", 2005, "Duval Brut (Disgorged 4 April 2019)"),
+        ("Château Lestage 2016 release date 2024", "", 2016, "Château Lestage"),
         # These years are vintages.
+        ("Duval 2004 disgorgement date 2019", "", 2004, "Duval disgorgement date 2019"),
+        ("Duval 2014 Disgorgement: March 2020", "", 2014, "Duval Disgorgement: March 2020"),
+        ("Duval 2009 Disgorgement Tardif", "", 2009, "Duval Disgorgement Tardif"),
+        ("Recorked Margaux 1961", "", 1961, "Recorked Margaux"),
+        ("Hollin Shiraz 2014 Library Release", "2013", 2014, "Hollin Shiraz Library Release"),
         ("Hollin Shiraz 2019 Release", "", 2019, "Hollin Shiraz"),
         ("Hollin Shiraz New Release 2019", "2018", 2019, "Hollin Shiraz"),
         ("Hollin Shiraz Museum Release 2012", "2011", 2012, "Hollin Shiraz Museum Release"),
