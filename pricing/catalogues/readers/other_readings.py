@@ -16,6 +16,8 @@ from pricing.catalogues.readers.questions import Question, give_examples
 from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.sections import read_size
 from pricing.money.currency_marks import currencies_of
+from pricing.names.bottle_sizes import has_unknown_size
+from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
 from pricing.text import is_text
@@ -88,7 +90,9 @@ def _may_be_price_instead(column: Column, price: Column) -> bool:
         return False
     if column.tied:  # questions.py asks about it
         return False
-    if column.per == PER_LITRE:
+    if read_name(column.name).has_word(kinds.COST.names):  # “Precio coste”
+        return False
+    if column.per == PER_LITRE or has_unknown_size(column.name):  # “Price per litre”, “Price 175ml”
         return False
     if column.per == PER_CASE:  # “Case price” competes with “Member case price”, but not with a bottle's price
         return price.kind == ColumnKind.CASE_PRICE

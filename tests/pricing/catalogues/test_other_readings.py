@@ -46,6 +46,8 @@ def test_a_price_that_only_a_preference_has_chosen_is_asked_about(header, settin
     ("header", "settings", "price"),
     [
         ("Price,Cost price", {}, "140.00"),
+        ("Precio,Precio coste", {}, "140.00"),
+        ("Price,Price 175ml", {}, "140.00"),
         ("Price,Glass price", {}, "140.00"),
         ("Price,Price per litre", {}, "140.00"),
         ("Price,Price EUR", {}, "140.00"),
