@@ -29,7 +29,7 @@ OPTIONAL_WAIT = timedelta(minutes=2)  # the longest for a document that we can d
 class Downloader:
     """Downloads for one check. With another `label`, it downloads the same addresses anew.
 
-    `began_at` is when the oldest of its documents was downloaded.
+    `began_at` is when the oldest of its documents was downloaded. `note` tells operators of a doubt about them.
     """
 
     def __init__(self, source: PriceSource, label: str = "") -> None:
@@ -37,6 +37,7 @@ class Downloader:
         self._turn_began: float | None = None
         self._keys: list[str] = []
         self.began_at = timezone.now()
+        self.note = ""
 
     def anew(self, label: str) -> Downloader:
         return Downloader(self._source, f"{self._label} {label}")

@@ -47,9 +47,10 @@ class HomePage(NamedTuple):
 
 
 class ShopFacts(TypedDict, total=False):
-    """What a shop says about itself, by the names of the merchant's fields."""
+    """What a shop says about itself, by the names of the merchant's fields, and about the market of its list."""
 
     currency: str  # of lists and webhooks that do not name it
+    market: str  # of a Shopify list, such as “/en-us”; "" for the shop's main market
     country: str
     delivers_to: list[str]
 
@@ -133,11 +134,10 @@ def parse_json(page: Download) -> Any:
         raise NoPriceListError(f"{page.url} did not return valid JSON.") from error
 
 
-def probe(source: PriceSource, read: Callable[[PageCache], PriceList]) -> PriceList | None:
+def probe(cache: PageCache, read: Callable[[], PriceList]) -> PriceList | None:
     """Returns None if the first page shows that the shop has no such list. Raises if it is busy or refuses us."""
-    cache = PageCache(Downloader(source))
     try:
-        return read(cache)
+        return read()
     except (NoPriceListError, FetchError) as error:
         if cache.downloads or (isinstance(error, FetchError) and not error.is_missing):
             raise

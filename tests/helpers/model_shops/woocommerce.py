@@ -3,6 +3,7 @@
 Its webhooks have fractions of a second, so that tests need not wait. The real ones have whole seconds.
 """
 
+import copy
 import json
 from decimal import ROUND_HALF_UP, Decimal
 
@@ -10,10 +11,12 @@ from django.utils import timezone
 
 from tests.helpers.model_shops.products import Product, Variant
 from tests.helpers.model_shops.shop import ModelShop
+from tests.helpers.pictures.shop import Answer
 
 LIST = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
 HEADER = ["ID", "Type", "SKU", "Name", "Published", "Visibility in catalog", "In stock?", "Stock", "Sale price"]
 HEADER += ["Regular price", "Parent", "Attribute 1 name", "Attribute 1 value(s)"]
+SENDER = "X-WC-Webhook-Source"
 PUBLISHED = {"publish": 1, "private": 0, "draft": -1}
 
 
@@ -30,6 +33,29 @@ class WooCommerceShop(ModelShop):
         super().__init__(site, products)
         self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
         self.listed_attributes: list[dict] = []  # of each product in its list
+        self.address: str | None = site.url("/")  # as its webhooks name it
+
+    def send(self, topic: str, document: dict, **headers: str) -> dict:
+        return super().send(topic, document, **{SENDER: self.address} | headers)
+
+    def make_copy(self, address: str = "https://staging.example/") -> "WooCommerceShop":
+        """Returns a copy as hosts make it: with the products of today, and with the shop's webhooks and secret."""
+        clone = copy.copy(self)
+        clone.address = address
+        clone.products = copy.deepcopy(self.products)
+        return clone
+
+    def add_long_cache(self) -> None:
+        """Puts a cache in front of the shop that keeps the first good answer for each address for ever."""
+        kept = {}
+
+        def answer(path: str) -> Answer:
+            found = kept.get(path) or self.site.answer(path)
+            if found.status == 200:
+                kept[path] = copy.copy(found)
+            return found
+
+        self.site.in_front = answer
 
     def shown(self, entered: Decimal) -> Decimal:
         return (entered * self.tax_factor).quantize(Decimal("0.01"), ROUND_HALF_UP)

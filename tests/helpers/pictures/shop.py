@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -11,6 +12,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 from PIL import Image, ImageDraw
+
+TIME_PARAMETER = re.compile(r"&_=[0-9]+$")
 
 
 @dataclass
@@ -24,20 +27,21 @@ class Answer:
 class Shop:
     """Answers by path; unknown paths get a 404. `requests` has the path and headers of each request.
 
-    The answers in `first` are sent once each, before the usual one of their path.
+    The answers in `first` are sent once each, before the usual one of their path. Like WordPress, it ignores the time
+    that we add to an address. `in_front` gets each request first, as a cache or a firewall does, and may call `answer`.
     """
 
     def __init__(self) -> None:
         self.answers: dict[str, Answer] = {}
         self.first: dict[str, list[Answer]] = {}
         self.requests: list[tuple[str, Mapping[str, str]]] = []
+        self.in_front: Callable[[str], Answer] = self.answer
         shop = self
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
                 shop.requests.append((self.path, dict(self.headers)))
-                first = shop.first.get(self.path)
-                answer = first.pop(0) if first else shop.answers.get(self.path, Answer(status=404))
+                answer = shop.in_front(self.path)
                 if answer.before:
                     answer.before()
                 self.send_response(answer.status)
@@ -53,9 +57,15 @@ class Shop:
         self.host = f"127.0.0.1:{self._server.server_port}"
         threading.Thread(target=self._server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
 
+    def answer(self, requested: str) -> Answer:
+        path = TIME_PARAMETER.sub("", requested)
+        if first := self.first.get(path):
+            return first.pop(0)
+        return self.answers.get(path, Answer(status=404))
+
     @property
     def paths(self) -> list[str]:
-        return [path for path, _ in self.requests]
+        return [TIME_PARAMETER.sub("", path) for path, _ in self.requests]
 
     def url(self, path: str) -> str:
         return f"http://{self.host}{path}"

@@ -56,7 +56,8 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
     url = f"{website_of(home.url)}{market}{collection[0] if collection else ''}/products.json"
     if MARKS.search(home.text):
         shopify_pace.add_host(host_key(urlsplit(url)))
-    return probe(source, partial(_read, url, home=home))
+    cache = PageCache(Downloader(source))
+    return probe(cache, partial(_read, url, cache, home))
 
 
 def read(source: PriceSource) -> PriceList:

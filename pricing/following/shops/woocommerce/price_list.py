@@ -32,6 +32,8 @@ from pricing.following.shops.price_lists import (
     probe,
     with_one_picture,
 )
+from pricing.following.shops.woocommerce.addresses import STORE_API
+from pricing.following.shops.woocommerce.uncached import UncachedDownloader
 from pricing.models import PriceSource
 
 MARKS = re.compile(r"https://api\.w\.org/|/plugins/woocommerce/")
@@ -40,7 +42,7 @@ WOOCOMMERCE_PAGE = 100  # products; the most that a page may have
 _API_LINK = re.compile(r"""<link\b[^<>]{0,1000}?https://api\.w\.org/[^<>]{0,1000}>""", re.IGNORECASE)
 _HREF = re.compile(r"""\bhref=["']?([^"'\s>]+)""", re.IGNORECASE)
 _API_FOLDER = re.compile(r"(?:/index\.php)?(?:/wp-json)?/?$")
-_STORE_API, _POSTS_API = "/wc/store/v1/products", "/wp/v2/product"
+_POSTS_API = "/wp/v2/product"
 _NAMED = {"name": None}
 _WOOCOMMERCE_FIELDS: Mapping[str, Any] = {
     **dict.fromkeys(("id", "name", "type", "parent", "variation", "permalink", "global_unique_id")),
@@ -62,8 +64,9 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
         root = urljoin(home.url, html.unescape(href[1]) if href else "/wp-json/")
     except ValueError:
         return None
-    url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}{_STORE_API}"
-    found = probe(source, partial(_read, url))
+    url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}{STORE_API}"
+    cache = PageCache(UncachedDownloader(source))
+    found = probe(cache, partial(_read, source, url, cache))
     return found and replace(found, folder=_API_FOLDER.sub("", urlsplit(root).path))
 
 
@@ -72,15 +75,15 @@ def read(source: PriceSource) -> PriceList:
 
     A currency that an operator has entered stays: a shop may convert its list for us, but not its webhooks.
     """
-    price_list = _read(source.url, PageCache(Downloader(source), source.cached_pages))
+    price_list = _read(source, source.url, PageCache(UncachedDownloader(source), source.cached_pages))
     stated = (price_list.facts.get("currency"), (source.stated or {}).get("currency"))
     is_entered = source.merchant is not None and source.merchant.currency not in ("", *stated)
     return replace(price_list, facts=ShopFacts()) if is_entered else price_list
 
 
-def _read(url: str, cache: PageCache) -> PriceList:
+def _read(source: PriceSource, url: str, cache: PageCache) -> PriceList:
     products, interruption = [], None
-    passwords = _Passwords(url, cache.downloader)
+    passwords = _Passwords(url, UncachedDownloader(source))  # many shops close this API, whatever its parameters
     try:
         for product in _woocommerce_products(url, cache, passwords):
             products.append(product)
@@ -95,6 +98,7 @@ def _read(url: str, cache: PageCache) -> PriceList:
         pack_products(iter(products)),
         facts=_read_facts(products),
         early_in=alert_interval(len(cache.downloads) + passwords.answers),
+        note=cache.downloader.note,
         cached_pages=cache.pack(),
         read_at=cache.downloader.began_at,
         interruption=interruption,
@@ -132,7 +136,7 @@ class _Passwords:
     """Finds the products that have a password. If the Store API does not say so, WordPress's own API may."""
 
     def __init__(self, url: str, downloader: Downloader) -> None:
-        self._url, self._downloader = url.replace(_STORE_API, _POSTS_API), downloader
+        self._url, self._downloader = url.replace(STORE_API, _POSTS_API), downloader
         self._has_api = self._url != url
         self.answers = 0
 
