@@ -82,7 +82,10 @@ def _find_silent_senders(now: datetime, downtimes: Downtimes) -> Iterator[Condit
     quiet = ShopRhythm.objects.filter(
         last_at__lt=now - settings.SHOP_SILENT_AFTER, last_at__gt=now - settings.SHOP_GONE_AFTER
     )
-    for rhythm in quiet.select_related("merchant"):
+    # Webhooks that we do not use still arrive, and the shop's page explains them.
+    unused_since = PriceSource.shops.filter(merchant=OuterRef("merchant"), unused_webhook_at__gt=OuterRef("last_at"))
+    only_unused = Exists(unused_since.filter(kind=OuterRef("system")))
+    for rhythm in quiet.exclude(only_unused).select_related("merchant"):
         pause = max(rhythm.longest, rhythm.longest_before)
         if not _is_overdue(
             first_at=rhythm.since,

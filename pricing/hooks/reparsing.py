@@ -18,10 +18,10 @@ from pricing.feeds.raw_requests import FeedRequest
 from pricing.following.pasted import documents
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
-from pricing.following.webhooks import intake, updates
+from pricing.following.webhooks import intake, other_prices, updates
 from pricing.hooks.fields import NOT_A_REQUEST, PRICES, merchant_of, raw_body_id, read_time_of, terms_of
 from pricing.listings import recording
-from pricing.models import Merchant, RawBody, Wine
+from pricing.models import RawBody, Wine
 from pricing.offers.services import price_event
 from pricing.price_rules import PriceObservation
 
@@ -43,7 +43,7 @@ def reparse(raw_body_id: int) -> ReparsedBody:
     if not raw.is_whole:
         stored = f"only the first {len(raw.body):,} of {raw.size:,} bytes of the original request are stored"
         raise ReadaptError(stored, is_final=True)
-    request = FeedRequest(raw.merchant, raw.source, raw.headers, bytes(raw.body), raw.received_at)
+    request = _to_request(raw)
     try:
         if raw.source == documents.SYSTEM:
             price = documents.read_evidence(request.body, currency=raw.merchant.currency, now=raw.received_at)
@@ -58,6 +58,10 @@ def reparse(raw_body_id: int) -> ReparsedBody:
     except FeedError as error:
         raise ReadaptError(f"the request still cannot be read: {error.message}") from error
     return ReparsedBody([observation for batch in batches for observation in batch.observations])
+
+
+def _to_request(raw: RawBody) -> FeedRequest:
+    return FeedRequest(raw.merchant, raw.source, raw.headers, bytes(raw.body), raw.received_at)
 
 
 def readapt_dead_letters(dead_letters: Sequence[DeadLetterMessage]) -> list[NewMessage | ReadaptError]:
@@ -128,5 +132,6 @@ def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:
     update = reparse(raw_id).update
     if update is None:
         raise ReadaptError("the original request is not a shop's webhook")
-    merchant = Merchant.objects.get(rawbody=raw_id)
-    updates.record_update(merchant, update, dead_letter.attributes, now)
+    request = _to_request(RawBody.objects.select_related("merchant").get(pk=raw_id))
+    if not other_prices.divert(request, now=now):
+        updates.record_update(request.merchant, update, dead_letter.attributes, now)

@@ -1,4 +1,4 @@
-"""Queues early readings of a followed shop's list, when a list wait or an export leaves a doubt.
+"""Queues early readings of a followed shop's list, when a webhook or an export leaves a doubt.
 
 All doubts that arise before a reading begins share that reading. Call the functions that write in a transaction, after
 all other locks: they lock the shop's row.
@@ -61,10 +61,14 @@ def stop_asking(merchant: Merchant) -> None:
     PriceSource.shops.filter(merchant=merchant, resumes_at=None).update(asked_at=None)
 
 
+def count_pages(source: PriceSource) -> int:
+    """Returns how many full pages the shop's last complete list had."""
+    products = PriceSource.objects.values_list("merchant__catalogue_settings__rows", flat=True).get(pk=source.pk)
+    return (products or 0) // PRODUCTS_PER_PAGE
+
+
 def _queue_reading(source: PriceSource, now: datetime) -> None:
-    sources = PriceSource.objects.values_list("checked_at", "merchant__catalogue_settings__rows")
-    checked_at, products = sources.get(pk=source.pk)
-    pages = (products or 0) // PRODUCTS_PER_PAGE
-    due_at = (checked_at or now) + pages * PAUSE_PER_PAGE
+    checked_at = PriceSource.objects.values_list("checked_at", flat=True).get(pk=source.pk)
+    due_at = (checked_at or now) + count_pages(source) * PAUSE_PER_PAGE
     command = NewMessage(source.CHECK_COMMAND, str(source.pk), {"source_id": source.pk})
     publish([command], delay=max(due_at - now, timedelta(0)))

@@ -53,7 +53,7 @@ class PriceSource(models.Model):
     url = models.TextField("list", blank=True, editable=False, help_text="The address of the list of products.")
     format = models.CharField(max_length=20, blank=True, editable=False)
     folder = models.TextField(blank=True, db_default="", editable=False, help_text="Where the shop is on its host.")
-    stated = models.JSONField(null=True, editable=False, help_text="The currency and countries that it last named.")
+    stated = models.JSONField(null=True, editable=False, help_text="Its last currency, market and countries.")
     created_at = models.DateTimeField(db_default=Now(), editable=False)
     followed_at = models.DateTimeField(null=True, editable=False)
     stopped_at = models.DateTimeField(null=True, editable=False)
@@ -69,6 +69,16 @@ class PriceSource(models.Model):
         null=True,
         editable=False,
         help_text="When a webhook or an export last left a doubt that its list has to settle.",
+    )
+    # See following/webhooks/other_prices.py.
+    unused_webhook_at = models.DateTimeField(
+        null=True, editable=False, help_text="When a webhook was last about other prices than those in its list."
+    )
+    unused_webhook_cause = models.TextField(
+        blank=True, db_default="", editable=False, help_text="That webhook’s sender, or the market that we follow."
+    )
+    unused_webhook_asked_at = models.DateTimeField(
+        null=True, editable=False, help_text="When we last asked for its list because of such a webhook."
     )
     checked_at = models.DateTimeField("last check", null=True, editable=False)
     succeeded_at = models.DateTimeField(

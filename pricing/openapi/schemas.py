@@ -332,7 +332,10 @@ _ANSWERS: dict[str, Schema] = {
         "ListingResult",
         {},
         {
-            "ignored": {"description": "Why the webhook was ignored.", "const": shops_intake.UNKNOWN_TOPIC},
+            "ignored": {
+                "description": "Why the webhook was ignored.",
+                "enum": [shops_intake.UNKNOWN_TOPIC, shops_intake.OTHER_PRICES],
+            },
             "unreadable": _UNREADABLE,
         },
         **{

@@ -213,9 +213,11 @@ def _file_settings(source: PriceSource, price_list: PriceList, charset: str) -> 
         snapshot["lapses_unpriced"] = True
         snapshot["has_unread_pages"] = price_list.has_unread_pages
         snapshot["first_readable"] = list(price_list.first_readable)
-    if currency := (source.stated or {}).get("currency"):
+    stated = source.stated or {}
+    if currency := stated.get("currency"):
         snapshot["stated_currency"] = currency
-        if not source.followed_at:  # the merchant gets it when the shop is followed
+        # The merchant gets it when the shop is followed. Another market keeps it, whichever the merchant has later.
+        if not source.followed_at or stated.get("market"):
             snapshot["file"]["currency"] = currency
     is_partial = price_list.interruption is not None
     absent = CatalogueSettings.Absent.KEEP if is_partial else CatalogueSettings.Absent.WITHDRAW

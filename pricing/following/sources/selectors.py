@@ -16,6 +16,7 @@ from pricing.following.sources.services import is_importing
 from pricing.models import AnyOffer, CatalogueFile, HeldPrice, PriceSource, SavedDownload, SitemapPage
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
+UNUSED_WEBHOOK_SHOWN_FOR = timedelta(days=7)
 COUNT_WINES = """
 SELECT merchant_id, count(DISTINCT wine_id) FROM pricing_anyoffer offer
 WHERE merchant_id = ANY(%s) AND withdrawn_at IS NULL GROUP BY merchant_id
@@ -106,6 +107,13 @@ def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
         )
         for source in sources
     ]
+
+
+def has_unused_webhooks(source: PriceSource, now: datetime) -> bool:
+    """Returns whether a shop that we still follow has recently had a webhook about other prices."""
+    if source.stopped_at or source.unused_webhook_at is None:
+        return False
+    return now - source.unused_webhook_at < UNUSED_WEBHOOK_SHOWN_FOR
 
 
 def count_pages_read(source: PriceSource) -> int:

@@ -104,6 +104,7 @@ def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResp
         "progress": report.progress(file) if file else None,
         "pages_read": selectors.count_pages_read(source) if shop.state in (ShopState.READING, ShopState.WAITING) else 0,
         "is_waiting": source.resumes_at is not None and source.resumes_at > now,
+        "has_unused_webhooks": selectors.has_unused_webhooks(source, now),
         "page": page,
         "unread_prices": unread_prices.on_pages(page),
         "counts": list(preview.describe(source.preview)) if source.preview else [],

@@ -25,7 +25,7 @@ from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
-from pricing.following.webhooks import updates
+from pricing.following.webhooks import other_prices, updates
 from pricing.listings.results import ListingResult
 
 log = structlog.get_logger(__name__)
@@ -34,7 +34,9 @@ CONSUMER = "feed-intake"  # of the dead letters
 UNREADABLE = "feed.webhook_unreadable"
 LONGEST_EXCERPT = 20_000
 LONGEST_TOPIC = 100
-UNKNOWN_TOPIC = "unknown topic"  # `ignored` in the answer
+# `ignored` in the answer.
+UNKNOWN_TOPIC = "unknown topic"
+OTHER_PRICES = "other prices"
 
 COUNT_IGNORED = """
 INSERT INTO pricing_ignoredwebhook AS stored (merchant_id, system, count, last_topic, last_at)
@@ -64,6 +66,9 @@ def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) ->
 
 
 def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: dict[str, str]) -> Answer:
+    if other_prices.divert(request, now=request.received_at):
+        return {**_render([]), "ignored": OTHER_PRICES}
+
     if not request.merchant.website and shopify.DOMAIN in request.headers:
         request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved
     arrivals.record_arrival(merchant=request.merchant, system=request.source, now=request.received_at)

@@ -26,6 +26,7 @@ class ModelShop:
     """`site` is the web server of its list. Change `products`, and then call the method that reports the change."""
 
     system = ""
+    folder = ""  # of the address that we follow
     delivery_header = topic_header = ""
 
     def __init__(self, site, products: list[Product]) -> None:
@@ -60,7 +61,7 @@ class ModelShop:
         return {bottle_of(offer.wine): offer.price_usd for offer in current}
 
     def follow(self) -> None:
-        source = services.add_source(address=self.site.url("/"))
+        source = services.add_source(address=self.site.url(f"{self.folder}/"))
         services.check_now(source=source)
         self.settle()
         services.follow(source=source, now=timezone.now())
@@ -103,15 +104,17 @@ class ModelShop:
         run_pending(*subscriptions)
 
     def pass_minutes(self, minutes: int) -> None:
-        """Ages the waits and the next check, and runs the job that looks after both."""
-        ListWait.objects.update(began_at=F("began_at") - timedelta(minutes=minutes))
-        PriceSource.objects.update(due_at=F("due_at") - timedelta(minutes=minutes))
+        """Ages the waits, the unused webhooks and the next check, and runs the job that looks after them."""
+        passed = timedelta(minutes=minutes)
+        ListWait.objects.update(began_at=F("began_at") - passed)
+        for column in ("due_at", "unused_webhook_at", "unused_webhook_asked_at"):
+            PriceSource.objects.update(**{column: F(column) - passed})
         run_job("due-sources")
         self.settle()
 
     @contextmanager
     def cached_list(self) -> Iterator[None]:
-        """The list stays as it is at the beginning."""
+        """The list stays as it is at the beginning, as in a cache that ignores our parameter."""
         self.publish_list()
         self._is_list_frozen = True
         yield

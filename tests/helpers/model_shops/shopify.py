@@ -1,6 +1,8 @@
 """A Shopify shop. Its export has neither the IDs of products nor those of variants, and every other row has no SKU."""
 
 import json
+from decimal import Decimal
+from typing import NamedTuple
 
 from django.utils import timezone
 
@@ -11,17 +13,48 @@ HEADER = ["Handle", "Title", "Published", "Status", "Option1 Name", "Option1 Val
 HEADER += ["Variant Inventory Tracker", "Variant Inventory Qty", "Variant Inventory Policy", "Variant Price"]
 
 
+class Market(NamedTuple):
+    """The market that we get, whose prices are in dollars. `about` is /meta.json, which describes the main market."""
+
+    folder: str = ""
+    country: str = "US"
+    surcharge: int = 0
+    about: dict = {"country": "US", "currency": "USD", "domain": "127.0.0.1"}
+
+
+MAIN_MARKET = Market()
+
+
 class ShopifyShop(ModelShop):
     system = "shopify"
     delivery_header, topic_header = "X-Shopify-Webhook-Id", "X-Shopify-Topic"
 
+    def __init__(self, site, products: list[Product], *, market: Market = MAIN_MARKET) -> None:
+        super().__init__(site, products)
+        self.market = market
+        self.folder = market.folder
+
+    def shown(self, entered: Decimal) -> Decimal:
+        return entered + self.market.surcharge
+
     def publish_list(self) -> None:
-        products = [self.document(product) for product in self.products if product.is_public]
-        cookie = {"Set-Cookie": "cart_currency=USD"}
-        self.site.shows("/", b'<!doctype html><script src="/cdn/shop/t/theme.js"></script>')
+        products = []
+        for product in self.products:
+            if product.is_public:
+                products.append(self._entry(product))
+        self.site.shows(f"{self.folder}/", b'<!doctype html><script src="/cdn/shop/t/theme.js"></script>')
+        self.site.shows("/meta.json", json.dumps(self.market.about).encode())
+        cookies = ("cart_currency=USD", f"localization={self.market.country}")
         for page, entries in enumerate((products, []), start=1):
             body = json.dumps({"products": entries}).encode()
-            self.site.shows(f"/products.json?limit=250&page={page}", body, headers=cookie)
+            path = f"{self.folder}/products.json?limit=250&page={page}"
+            self.site.shows(path, body, headers={"Set-Cookie": cookies[page - 1]})
+
+    def _entry(self, product: Product) -> dict:
+        entry = self.document(product)
+        for variant in entry["variants"]:
+            variant["price"] = str(self.shown(Decimal(variant["price"])))
+        return entry
 
     def export_rows(self) -> list[list]:
         rows = [HEADER]

@@ -1,7 +1,7 @@
-"""Finds the currency of a Shopify list, which the list does not name, and where the shop is and delivers to.
+"""Finds the market and currency of a Shopify list, which it does not name, and where the shop is and delivers to.
 
 A shop can have several markets, each with its own prices and currency. Shopify chooses one by the folder, such as
-/en-us, or by where the request comes from. /meta.json describes only the main market.
+/en-us, by the domain, or by where the request comes from. /meta.json and webhooks describe only the main market.
 """
 
 from __future__ import annotations
@@ -18,11 +18,14 @@ from pricing.following.shops.price_lists import (
     HomePage,
     NoPriceListError,
     ShopFacts,
+    host_name,
     parse_json,
     website_of,
 )
+from pricing.models import PriceSource
 
-_COOKIE = re.compile(r"cart_currency=([A-Z]{3})\b")
+_CURRENCY_COOKIE = re.compile(r"cart_currency=([A-Z]{3})\b")
+_COUNTRY_COOKIE = re.compile(r"localization=([A-Z]{2})\b")
 _ACTIVE = re.compile(r"""Shopify\.currency\s*=\s*\{[^}]{0,200}?["']?active["']?\s*:\s*["']([A-Z]{3})["']""")
 REST_OF_THE_WORLD = "*"
 
@@ -42,7 +45,45 @@ def read_market(downloader: Downloader, pages: Sequence[Download], home: HomePag
     about = _read_about(downloader, website, is_needed=not (currencies or market))
     if not (sent or market) and re.fullmatch("[A-Z]{3}", str(about.get("currency"))):
         currencies.add(about["currency"])
-    return ShopMarket(str(about.get("name") or ""), _read_countries(about) | _read_currency(currencies))
+    facts = _read_countries(about) | _read_currency(currencies)
+    other_market = _name_other_market(pages, about, facts.get("currency"))
+    if other_market or about:  # without /meta.json, the last check's result stays
+        facts["market"] = other_market
+    return ShopMarket(str(about.get("name") or ""), facts)
+
+
+def find_followed_market(source: PriceSource) -> str:
+    """Returns the market of a followed shop's list, or "" for its main market. Its folder tells until a check has."""
+    stated: ShopFacts = source.stated or ShopFacts()
+    return stated.get("market", _find_market_folder(source.url))
+
+
+def _name_other_market(pages: Sequence[Download], about: dict[str, Any], currency: str | None) -> str:
+    """Returns the folder, domain, country or currency by which a list differs from the main market, or ""."""
+    url = pages[0].url
+    if folder := _find_market_folder(url):
+        return folder
+
+    host = host_name(url)
+    main_host = str(about.get("domain") or host).removeprefix("www.")
+    if host not in (main_host, about.get("myshopify_domain")):
+        return host
+
+    for country in sorted(_read_cookies(pages, _COUNTRY_COOKIE)):
+        if about.get("country") not in (None, country):
+            return country
+
+    if currency and about.get("currency") not in (None, currency):
+        return currency
+    return ""
+
+
+def _find_market_folder(url: str) -> str:
+    """Returns a folder such as /en-us, or "". One without a country, such as /fr, is only a translation."""
+    folder = market_of(url)
+    if "-" in folder:
+        return folder
+    return ""
 
 
 def read_market_early(downloader: Downloader, pages: Sequence[Download], home: HomePage | None) -> ShopMarket:
@@ -61,8 +102,16 @@ def _sent_currencies(pages: Sequence[Download]) -> set[str]:
     """Returns the currencies in the pages' cookies. Raises NoPriceListError if the pages are of different markets."""
     if len({market_of(page.url) for page in pages}) > 1:
         raise NoPriceListError("The pages of the product list belong to different markets, so it was not imported.")
-    cookies = (cookie for page in pages for cookie in page.headers.get_all("Set-Cookie", []))
-    return {match[1] for cookie in cookies if (match := _COOKIE.match(cookie))}
+    return _read_cookies(pages, _CURRENCY_COOKIE)
+
+
+def _read_cookies(pages: Sequence[Download], pattern: re.Pattern[str]) -> set[str]:
+    values = set()
+    for page in pages:
+        for cookie in page.headers.get_all("Set-Cookie", []):
+            if match := pattern.match(cookie):
+                values.add(match[1])
+    return values
 
 
 def _read_currency(currencies: set[str]) -> ShopFacts:

@@ -1,0 +1,1 @@
+"""Converts data that 0.10.0 has stored."""

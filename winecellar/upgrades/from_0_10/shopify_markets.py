@@ -1,0 +1,16 @@
+"""Has the followed Shopify shops checked at once, since only a check tells whether their webhooks have our prices."""
+
+from jobs.lib import database
+from jobs.scheduler.job import Run
+from pricing.listings import early_readings
+from pricing.models import Merchant, PriceSource, SigningSecret
+
+
+def check_shops(run: Run) -> None:
+    shops = PriceSource.shops.filter(kind=PriceSource.Kind.SHOPIFY).exclude(stated__has_key="market")
+    secrets = SigningSecret.objects.filter(kind=SigningSecret.Kind.SHOPIFY)
+    merchants = Merchant.objects.filter(pk__in=shops.values("merchant")).filter(pk__in=secrets.values("merchant"))
+    for done, merchant in enumerate(merchants, start=1):
+        with run.fenced():
+            early_readings.ask_for_list(merchant, now=database.now())
+        run.progress(done)
