@@ -1,11 +1,36 @@
 """Decides about list waits: products that a webhook has changed, and that their followed shop's list has yet to show.
 
-A wait begins with the webhook. If that leaves a doubt, the wait is urgent, and we read the list early
-(early_readings.py). A wait ends in one of two ways:
+With shown_prices.py, whose `settle` decides whether a price is certain or in doubt, this is one state machine. Each
+product is in one of these states:
 
-1. A list answers it. A list is no answer if it was read before the wait began, or if it still shows what the webhook
-   has replaced within CACHE_TIME. Such a list changes nothing about the product, and we read it again.
-2. We give up, since we cannot read the list. A price that has waited is then judged as in a shop without a list.
+none     It has no wait, so we believe the list.
+quiet    Its wait remembers what webhooks have replaced, so that a cached list cannot bring that back.
+urgent   The same, and we read the list early (early_readings.py), and then every five minutes until it answers.
+doubted  The same, and the wait holds a price as the merchant has entered it. The list's answer is paired with it.
+
+The table has the state that follows each event:
+
+event                             what becomes of its price   none     quiet    urgent   doubted  function
+--------------------------------  --------------------------  -------  -------  -------  -------  ---------------
+A webhook…
+  changes nothing                 recorded, unless in doubt   none     quiet    urgent   doubted  begin
+  has a certain price, or none    recorded                    quiet    quiet    urgent   urgent   begin
+  has a price in doubt            waits; the offer stays      doubted  doubted  doubted  doubted  hold_prices
+  leaves a variation to the list  the offer ends              urgent   urgent   urgent   urgent   begin
+  is older than the last list     dropped                     urgent   urgent   urgent   doubted  begin
+  is about other prices           dropped                     none     quiet    urgent   doubted  other_prices.py
+  comes while we have no list     judged without a list       none     none     none     none     begin
+The shop's list…
+  was read before the wait        dropped                     -        quiet    urgent   doubted  drop_outdated
+  lags behind the webhook         dropped                     -        urgent   urgent   doubted  finish_list
+  answers                         recorded                    none     none     none     none     end_answered
+  stops, or fails for 30 minutes  judged without a list       -        none     none     none     give_up
+An export…
+  has a certain price, or none    recorded                    none     quiet    urgent   urgent   end_answered
+  has a price in doubt            dropped                     none     quiet    urgent   doubted  settle
+
+A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
+leaving the product out. If a price in doubt comes with another wine's name, the old offer ends.
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """

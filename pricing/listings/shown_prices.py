@@ -1,7 +1,7 @@
 """Replaces the prices that a WooCommerce merchant has entered by those that visitors see, before they are recorded.
 
 Webhooks and the importer call it with the listings that shop_products.py has locked. The rule is in
-shown_price_rules.py.
+shown_price_rules.py. The table in list_waits.py shows what becomes of a price in doubt.
 """
 
 from __future__ import annotations
