@@ -17,7 +17,7 @@ from django.views.generic import RedirectView
 
 from pricing import labels
 from pricing.corrections.selectors import suggest_wines
-from pricing.listings import services, state
+from pricing.listings import services, shop_products, state
 from pricing.models import IN_CATALOGUE, Listing, Wine
 from pricing.names import matching
 
@@ -32,7 +32,8 @@ class ListingStateFilter(admin.SimpleListFilter):
     def queryset(self, request: HttpRequest, queryset: QuerySet[Listing]) -> QuerySet[Listing]:
         match self.value():
             case "waiting":
-                return queryset.filter(wine__isnull=True, set_aside_at__isnull=True)
+                unmatched = queryset.filter(wine__isnull=True, set_aside_at__isnull=True)
+                return unmatched.exclude(shop_products.AWAITS_PUBLIC_PRICE)
             case "matched":
                 return queryset.filter(wine__isnull=False)
             case "aside":

@@ -201,13 +201,13 @@ def _unmatch_other_lots(file: FileContext, locked: Mapping[str, _LockedListing])
 
 def _identify(batch: _ListingBatch, locked: Iterable[_LockedListing]) -> wine_store.WineChanges:
     """Gives the listings without a wine theirs, or sets them aside, in memory. Inserts the new wines."""
-    unmatched = [each for each in locked if not (each.listing.wine_id or each.listing.set_aside_at)]
+    sent_prices = {new.source_id: new.price for new in batch.prices}
+    unmatched = [each for each in locked if _needs_wine(each, sent_prices.get(each.listing.source_id))]
     if not unmatched:
         return wine_store.WineChanges()
     if batch.merchant.adds_wines:
         identify.lock()
 
-    sent_prices = {new.source_id: new.price for new in batch.prices}
     items = [_make_item(each, sent_prices.get(each.listing.source_id), batch.file) for each in unmatched]
     identifier = identify.Identifier(
         batch.merchant, now=batch.now, in_file=batch.file.find_listed, is_whole_list=batch.file.is_whole_list
@@ -222,6 +222,19 @@ def _identify(batch: _ListingBatch, locked: Iterable[_LockedListing]) -> wine_st
         elif found.unlisted:
             each.listing.set_aside_at = batch.now
     return identifier.changes
+
+
+def _needs_wine(locked: _LockedListing, sent_price: Decimal | None) -> bool:
+    """Returns whether to identify a listing now. A shop's product gets its first wine with its first public price.
+
+    Until then it may be a draft with any name. A product that is only sold out still comes with its price.
+    """
+    listing, before = locked
+    if listing.wine_id or listing.set_aside_at:
+        return False
+    if state.is_shop_product(listing) and not before["wine_id"]:
+        return sent_price is not None or listing.price is not None
+    return True
 
 
 def _make_item(locked: _LockedListing, sent_price: Decimal | None, file: FileContext) -> identify.Item:

@@ -43,7 +43,7 @@ class ListingResult:
 def find_kept_reason(listing: Listing, new: ListedPrice) -> KeptReason | None:
     """Returns why this price must not be recorded for the listing's wine, or None if it can be."""
     if listing.wine is None:
-        return KeptReason.SET_ASIDE if listing.set_aside_at else KeptReason.UNMATCHED
+        return _explain_missing_wine(listing, new)
     if _may_be_for_other_offer(new, listing, listing.wine):
         return KeptReason.UNMATCHED
     if listing.wine.retired_at:
@@ -55,6 +55,14 @@ def find_kept_reason(listing: Listing, new: ListedPrice) -> KeptReason | None:
     if new.currency not in CURRENCIES:
         return KeptReason.NO_CURRENCY
     return None
+
+
+def _explain_missing_wine(listing: Listing, new: ListedPrice) -> KeptReason:
+    if listing.set_aside_at:
+        return KeptReason.SET_ASIDE
+    if new.is_shop_product and new.price is None:  # we have not looked for one: it may be a draft
+        return KeptReason.NO_PRICE
+    return KeptReason.UNMATCHED
 
 
 def _may_be_for_other_offer(new: ListedPrice, listing: Listing, wine: Wine) -> bool:

@@ -75,6 +75,10 @@ def lock_removed(merchant: Merchant, removed: str) -> None:
     take_lock(f"listings {merchant.pk} {removed}")
 
 
+def is_shop_product(listing: Listing) -> bool:
+    return bool(listing.system_id or listing.handle)
+
+
 def price_pair(listing: Listing) -> PricePair:
     return PricePair(listing.entered_price, listing.shown_price, listing.is_pair_assumed)
 

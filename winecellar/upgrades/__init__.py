@@ -18,7 +18,7 @@ from winecellar.upgrades.from_0_2 import personal_links, private_names
 from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches, unsearched_events
 from winecellar.upgrades.from_0_5 import further_purchases, unchanged_pages
 from winecellar.upgrades.from_0_8 import shop_products
-from winecellar.upgrades.from_0_10 import shopify_markets
+from winecellar.upgrades.from_0_10 import draft_wines, shopify_markets
 from winecellar.upgrades.rematching.refused import match_refused
 from winecellar.upgrades.rematching.steps import match_again
 from winecellar.upgrades.rematching.wine_keys import renew_keys
@@ -52,5 +52,6 @@ CONVERSIONS = [
     conversion("unchanged-pages", unchanged_pages.forget_etags),
     conversion("further-purchases", further_purchases.fill_all_gaps),
     conversion("shop-products", shop_products.convert),
+    conversion("draft-wines", draft_wines.retire_all),
     conversion("shopify-markets", shopify_markets.check_shops),
 ]

@@ -17,8 +17,10 @@ def test_variations_have_what_their_parent_says_wherever_it_is():
         "10,variation,,Barolo - In Bond,1,backorder,0,40,,id:9,Terms,In Bond,,\n"
         '11,variation,,Barolo,1,0,0,45,,id:9,Packaging,"Gift box",,\n'
     )
+    variations = [row for row in rows if row.source_id not in ("2", "9")]
+    assert [row.price for row in variations] == ["", "40", "45", "95"]
     assert [
-        (row.source_id, row.title, row.size, row.vintage, row.category, row.availability) for row in rows if row.price
+        (row.source_id, row.title, row.size, row.vintage, row.category, row.availability) for row in variations
     ] == [
         ("3", "Krug - 75cl", "75cl", "", "Champagne", "unavailable"),
         ("10", "Barolo - In Bond", "", "2019", "Piemonte", "backorder"),

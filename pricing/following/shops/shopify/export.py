@@ -11,6 +11,7 @@ from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.shops.exports import drop_unpublished_price
 from pricing.following.shops.product_lines import IN_STOCK
 from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.names.codes import InvalidCodeError, read_gtin
@@ -79,7 +80,8 @@ class _VariantBuilder(RowBuilder):
             category=", ".join(filter(None, (row["category"], row["tags"]))),
             tags=row["metafields"],
         )
-        return validate(read_attributes(raw.title, options=options).fill(raw))
+        raw = read_attributes(raw.title, options=options).fill(raw)
+        return validate(drop_unpublished_price(raw))
 
 
 def _choose_barcode(cell: str) -> str:

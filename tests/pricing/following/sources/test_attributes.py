@@ -235,7 +235,7 @@ def test_a_variation_says_that_its_product_is_hidden(send):
     VariableProduct.objects.create(merchant_id="mch_woo", source_id=f"woocommerce/{ID}", variations={})
     send(bottle, name="Keller Riesling 2021", catalog_visibility="hidden")
     assert on_offer() == []
-    assert Listing.objects.get().wine is not None
+    assert Listing.objects.values_list("title", "wine").get() == ("Keller Riesling 2021", None)
 
 
 @pytest.mark.slow

@@ -1,0 +1,119 @@
+"""A product that has never been public adds no wine, and the upgrade retires the wines that drafts have added."""
+
+from decimal import Decimal
+
+import pytest
+from django.contrib.admin.models import CHANGE, LogEntry
+from django.core import mail
+
+from alerts.models import Alert
+from jobs.testing import run_job
+from pricing.models import IN_CATALOGUE, Listing, Wine
+from tests.helpers import cast
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.shop import bottle_of, watch_vintages
+from tests.helpers.model_shops.shopify import ShopifyShop
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.pricing.admin import staff
+from winecellar.cellars.models import Bottle, Cellar, Consumption
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+
+
+def listed_cuvees():
+    return {bottle_of(wine).cuvee for wine in Wine.objects.filter(IN_CATALOGUE)}
+
+
+@pytest.mark.parametrize(
+    ("system", "is_followed"), [(WooCommerceShop, True), (WooCommerceShop, False), (ShopifyShop, False)]
+)
+def test_a_duplicate_adds_no_wine_and_arrives_when_it_is_published(site, client, system, is_followed):
+    shop = system(site, [original := with_sizes(20, 1, 30, 64)])
+    if is_followed:
+        shop.follow()
+    else:
+        shop.report_creation(original)
+    watch_vintages(Wine.objects.get(size_ml=750))
+
+    duplicate = with_sizes(30, 1, 30, 64, status="draft", draft_name=f"{original.name} (Copy)")
+    shop.products.append(duplicate)
+    shop.report_creation(duplicate)
+    shop.settle()
+    run_job("waiting-listings")
+    assert Wine.objects.count() == 2
+    staff(client, "view_listing")
+    assert "(Copy)" in client.get("/admin/pricing/listing/").text
+    assert "(Copy)" not in client.get("/admin/pricing/listing/?state=waiting").text
+
+    mail.outbox = []
+    duplicate.status, duplicate.draft_name, duplicate.year = "publish", "", 2021
+    shop.report_product(duplicate)
+    shop.settle()
+    assert (shop.offers(), Wine.objects.count()) == (shop.best_prices(), 4)
+    [email] = mail.outbox
+    assert "Cuvée 1 2021" in email.subject
+
+
+@pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+def test_an_export_adds_the_wine_of_a_sold_out_product_but_not_of_a_draft(site, system):
+    shop = system(site, [simple(11, 1, 30), sold_out := simple(12, 2, 30), draft := simple(13, 3, 30, status="draft")])
+    sold_out.variants[0].stock = 0
+    assert shop.send_export().unmatched == 0
+    assert listed_cuvees() == {1, 2}
+
+    draft.status = "publish"
+    shop.send_export()
+    assert shop.offers() == shop.best_prices()
+
+    for product in shop.products:
+        product.status = "draft"
+    shop.send_export()
+    assert shop.offers() == {}
+
+
+def add_as_0_10_did(shop, product):
+    """Stores a draft with a wine that has never had an offer, and returns that wine."""
+    product.variants[0].stock = 0
+    shop.report_product(product)
+    product.status = "draft"
+    shop.report_product(product)
+    return Listing.objects.get(system_id=f"woocommerce/{product.id}").wine
+
+
+def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
+    shop = WooCommerceShop(site, [])
+    cast.described(cast.wine("1", name="Cuvée 1", producer="Domaine Essai", vintage=2019))
+    uses = ["added by an operator", "edited", "alert", "ticked", "bottle", "note", "sold out", "unused", "renamed"]
+    drafts = {use: simple(10 + number, number, 30) for number, use in enumerate(uses, start=1)}
+    wines = {use: add_as_0_10_did(shop, draft) for use, draft in drafts.items()}
+    assert wines["added by an operator"].pk == "wn_1"
+
+    LogEntry.objects.log_actions(cast.person("bob").pk, [wines["edited"]], CHANGE)
+    cast.alert(20, wine=wines["alert"])
+    Alert.objects.update(similar_wine_ids=[wines["ticked"].pk])
+    cellar = Cellar.objects.create(owner=cast.person("alice"))
+    Bottle.objects.create(cellar=cellar, name="Mine", quantity=1, wine=wines["bottle"], linked_by="owner")
+    Consumption.objects.create(cellar=cellar, name="Domaine Essai Cuvée 6", vintage=2019, quantity=1)
+    drafts["sold out"].status = "publish"
+    shop.report_product(drafts["sold out"])
+    drafts["renamed"].status, drafts["renamed"].cuvee = "publish", 20
+    shop.report_product(drafts["renamed"])
+    shop.report_product(once_offered := simple(31, 21, 30))
+    once_offered.status = "draft"
+    shop.report_product(once_offered)
+
+    run_job("draft-wines")
+    assert set(Wine.objects.exclude(retired_at=None)) == {wines["unused"], wines["renamed"]}
+
+
+def test_a_draft_whose_wine_was_retired_is_offered_when_it_is_published(site):
+    shop = WooCommerceShop(site, [draft := simple(11, 1, 30)])
+    add_as_0_10_did(shop, draft)
+    run_job("draft-wines")
+    run_job("waiting-listings")
+    assert listed_cuvees() == set()
+
+    draft.status = "publish"
+    draft.variants[0].stock = 5
+    shop.report_product(draft)
+    assert (shop.offers(), listed_cuvees()) == ({ShopWine(1): Decimal(30)}, {1})
