@@ -39,6 +39,7 @@ class RandomMerchant:
         self.is_unreported = False
         self.next_id = 100
         self.last_year = 2000
+        self.copy = None
 
     def act(self):
         if self.geolocates:
@@ -51,11 +52,11 @@ class RandomMerchant:
         if self.is_followed:
             actions += [self.check]
         if self.is_followed and self.shop.system == "woocommerce":
-            actions += [self.toggle_password, self.change_unreported]
+            actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
         action = self.random.choice(actions)
 
         ways = [self.promptly]
-        has_webhooks = action not in (self.export, self.check, self.change_unreported)
+        has_webhooks = action not in (self.export, self.check, self.change_unreported, self.change_copy)
         if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
             ways += [
                 self.promptly,
@@ -155,6 +156,7 @@ class RandomMerchant:
         copy = self._add_like(product)
         copy.status, copy.draft_name = "draft", f"{product.name} (Copy)"
         self.shop.report_creation(copy)
+        assert not Wine.objects.filter(name__contains="Copy").exists()
         copy.status, copy.draft_name = "publish", ""
         self.rename(copy, variant)
 
@@ -167,6 +169,15 @@ class RandomMerchant:
         self.shop.products.remove(product)
         self._add_like(product)
         self.is_unreported = True
+
+    def change_copy(self, *_):
+        """Tries a low price and a full stock on a staging copy, which keeps the products of the day it was made."""
+        self.copy = self.copy or self.shop.make_copy()
+        product = self.random.choice(self.copy.products)
+        variant = self.random.choice(product.variants)
+        variant.sale = Decimal(self.random.randint(9, 12))
+        variant.stock = 9
+        self.copy.report_variant(product, variant)
 
     def _add_like(self, product):
         self.next_id += 11
@@ -194,6 +205,7 @@ def open_shop(site, set_up, seed):
     if system is WooCommerceShop:
         products.append(with_sizes(30, 4, 24, 50, shared_stock=2))
         shop = WooCommerceShop(site, products, tax_factor=tax_factor)
+        shop.add_long_cache()
     else:
         shop = ShopifyShop(site, products)
     if is_followed:
