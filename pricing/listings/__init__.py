@@ -10,6 +10,7 @@ WooCommerce need steps 1, 2 and 6, which `following/webhooks/updates.py` and `ca
    `wine_store.py` stores that. A shop's product skips this step until it has had a public price.
 5. `results.py` decides whether the price is recorded. `wine_offers.py` makes one offer of a wine's listings.
 6. `list_waits.py` waits for a followed shop's list to show what a webhook has changed, with `early_readings.py`.
+   It begins with a table of the states and events of steps 2 and 6.
 
 `removal.py` ends the listings that have gone from a list. `services.py` has what operators and upgrades do with one.
 """

@@ -17,7 +17,7 @@ class Market(NamedTuple):
     """The market that we get, whose prices are in dollars. `about` is /meta.json, which describes the main market."""
 
     folder: str = ""
-    country: str = "US"
+    country: str = "US"  # without one, the list has no cookies
     surcharge: int = 0
     about: dict = {"country": "US", "currency": "USD", "domain": "127.0.0.1"}
 
@@ -44,11 +44,13 @@ class ShopifyShop(ModelShop):
                 products.append(self._entry(product))
         self.site.shows(f"{self.folder}/", b'<!doctype html><script src="/cdn/shop/t/theme.js"></script>')
         self.site.shows("/meta.json", json.dumps(self.market.about).encode())
-        cookies = ("cart_currency=USD", f"localization={self.market.country}")
+        cookies = [{}, {}]
+        if self.market.country:
+            cookies = [{"Set-Cookie": "cart_currency=USD"}, {"Set-Cookie": f"localization={self.market.country}"}]
         for page, entries in enumerate((products, []), start=1):
             body = json.dumps({"products": entries}).encode()
             path = f"{self.folder}/products.json?limit=250&page={page}"
-            self.site.shows(path, body, headers={"Set-Cookie": cookies[page - 1]})
+            self.site.shows(path, body, headers=cookies[page - 1])
 
     def _entry(self, product: Product) -> dict:
         entry = self.document(product)

@@ -44,8 +44,9 @@ REFERENCES = (
 
 
 def retire_all(run: Run) -> None:
+    # Only once: a sold-out product that is renamed or deleted leaves a wine that looks like a draft's.
     if JobRun.objects.filter(job=run.job, outcome=JobRun.Outcome.RAN).exists():
-        return  # drafts add no wines any more, so a later run would only find those of sold-out products
+        return
 
     cellar_facts.describe_all(run)  # only its facts tell the wine of a note
     wine_ids = list(_select_unused().order_by("pk").values_list("pk", flat=True))

@@ -60,19 +60,23 @@ def find_followed_market(source: PriceSource) -> str:
 
 def _name_other_market(pages: Sequence[Download], about: dict[str, Any], currency: str | None) -> str:
     """Returns the folder, domain, country or currency by which a list differs from the main market, or ""."""
+    # A market with a folder of its own, such as shop.example/en-us.
     url = pages[0].url
     if folder := _find_market_folder(url):
         return folder
 
+    # A market with a domain of its own, such as eu.shop.example.
     host = host_name(url)
     main_host = str(about.get("domain") or host).removeprefix("www.")
     if host not in (main_host, about.get("myshopify_domain")):
         return host
 
+    # Shopify has chosen by our location: a French shop shows us its prices for Germany, also in euros.
     for country in sorted(_read_cookies(pages, _COUNTRY_COOKIE)):
         if about.get("country") not in (None, country):
             return country
 
+    # The same without a cookie for the country: a British shop shows us dollars.
     if currency and about.get("currency") not in (None, currency):
         return currency
     return ""

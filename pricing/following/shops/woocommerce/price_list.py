@@ -83,7 +83,8 @@ def read(source: PriceSource) -> PriceList:
 
 def _read(source: PriceSource, url: str, cache: PageCache) -> PriceList:
     products, interruption = [], None
-    passwords = _Passwords(url, UncachedDownloader(source))  # many shops close this API, whatever its parameters
+    # With a downloader of its own: many shops close this API, and that must not turn the parameter off for the list.
+    passwords = _Passwords(url, UncachedDownloader(source))
     try:
         for product in _woocommerce_products(url, cache, passwords):
             products.append(product)

@@ -1,16 +1,15 @@
 """A product that has never been public adds no wine, and the upgrade retires the wines that drafts have added."""
 
-from decimal import Decimal
-
 import pytest
 from django.contrib.admin.models import CHANGE, LogEntry
 from django.core import mail
+from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.testing import run_job
 from pricing.models import IN_CATALOGUE, Listing, Wine
 from tests.helpers import cast
-from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.products import simple, with_sizes
 from tests.helpers.model_shops.shop import bottle_of, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
@@ -71,13 +70,28 @@ def test_an_export_adds_the_wine_of_a_sold_out_product_but_not_of_a_draft(site, 
     assert shop.offers() == {}
 
 
+@pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+def test_a_sold_out_product_gets_its_wine_from_the_list_or_a_webhook(site, system):
+    listed, reported = simple(11, 1, 30), with_sizes(20, 2, 30, 64)
+    for variant in (*listed.variants, *reported.variants):
+        variant.stock = 0
+    shop = system(site, [listed])
+    shop.follow()
+    assert listed_cuvees() == {1}
+
+    shop.report_product(reported)
+    shop.report_variant(reported, reported.variants[0])
+    assert (listed_cuvees(), shop.offers()) == ({1, 2}, {})
+
+
 def add_as_0_10_did(shop, product):
-    """Stores a draft with a wine that has never had an offer, and returns that wine."""
-    product.variants[0].stock = 0
-    shop.report_product(product)
+    """Stores a draft whose first variant has a wine that has never had an offer, and returns that wine."""
+    variant = product.variants[0]
+    variant.stock = 0
+    shop.report_variant(product, variant)
     product.status = "draft"
-    shop.report_product(product)
-    return Listing.objects.get(system_id=f"woocommerce/{product.id}").wine
+    shop.report_creation(product)
+    return Listing.objects.get(system_id=f"woocommerce/{variant.id}").wine
 
 
 def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
@@ -105,15 +119,23 @@ def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
     run_job("draft-wines")
     assert set(Wine.objects.exclude(retired_at=None)) == {wines["unused"], wines["renamed"]}
 
+    drafts["sold out"].cuvee = 22
+    shop.report_product(drafts["sold out"])
+    run_job("draft-wines", scheduled_for=timezone.now())
+    assert Wine.objects.exclude(retired_at=None).count() == 2
 
-def test_a_draft_whose_wine_was_retired_is_offered_when_it_is_published(site):
-    shop = WooCommerceShop(site, [draft := simple(11, 1, 30)])
+
+@pytest.mark.parametrize("has_sizes", [False, True])
+def test_a_draft_whose_wine_was_retired_is_offered_when_it_is_published(site, has_sizes):
+    draft = with_sizes(20, 1, 30, 64) if has_sizes else simple(11, 1, 30)
+    shop = WooCommerceShop(site, [draft])
     add_as_0_10_did(shop, draft)
     run_job("draft-wines")
     run_job("waiting-listings")
     assert listed_cuvees() == set()
 
-    draft.status = "publish"
     draft.variants[0].stock = 5
+    shop.report_variant(draft, draft.variants[0])
+    draft.status = "publish"
     shop.report_product(draft)
-    assert (shop.offers(), listed_cuvees()) == ({ShopWine(1): Decimal(30)}, {1})
+    assert (shop.offers(), listed_cuvees()) == (shop.best_prices(), {1})

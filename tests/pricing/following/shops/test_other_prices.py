@@ -209,8 +209,8 @@ def test_another_market_gets_its_prices_from_its_list(site, client, market, name
 
 
 @with_database
-@pytest.mark.parametrize("market", [Market(folder="/fr"), Market(about={})])
-def test_the_main_market_gets_its_prices_from_webhooks_in_any_language(site, market):
+@pytest.mark.parametrize("market", [MAIN_MARKET, Market(country=""), Market(folder="/fr"), Market(about={})])
+def test_the_main_market_gets_its_prices_from_webhooks(site, market):
     shop = followed(site, ShopifyShop, market=market)
     reprice(shop, 20)
     assert shop.offers() == {BOTTLE: 20}
