@@ -54,6 +54,7 @@ def test_a_duplicate_adds_no_wine_and_arrives_when_it_is_published(site, client,
 
 
 @pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+@pytest.mark.cases(1)
 def test_an_export_adds_the_wine_of_a_sold_out_product_but_not_of_a_draft(site, system):
     shop = system(site, [simple(11, 1, 30), sold_out := simple(12, 2, 30), draft := simple(13, 3, 30, status="draft")])
     sold_out.variants[0].stock = 0
@@ -71,6 +72,7 @@ def test_an_export_adds_the_wine_of_a_sold_out_product_but_not_of_a_draft(site, 
 
 
 @pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+@pytest.mark.cases(1)
 def test_a_sold_out_product_gets_its_wine_from_the_list_or_a_webhook(site, system):
     listed, reported = simple(11, 1, 30), with_sizes(20, 2, 30, 64)
     for variant in (*listed.variants, *reported.variants):
@@ -126,6 +128,7 @@ def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
 
 
 @pytest.mark.parametrize("has_sizes", [False, True])
+@pytest.mark.cases(1)
 def test_a_draft_whose_wine_was_retired_is_offered_when_it_is_published(site, has_sizes):
     draft = with_sizes(20, 1, 30, 64) if has_sizes else simple(11, 1, 30)
     shop = WooCommerceShop(site, [draft])

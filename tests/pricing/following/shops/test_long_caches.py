@@ -55,6 +55,7 @@ def test_a_long_cache_neither_undoes_a_webhook_nor_hides_a_change(shop):
 
 
 @pytest.mark.parametrize("refusal", [Answer(status=403), Answer(status=400), Answer(b"<h1>Request blocked</h1>")])
+@pytest.mark.cases(1)
 def test_a_shop_that_refuses_the_parameter_is_read_without_it(site, shop, refusal):
     refuse_parameter(site, refusal)
     shop.follow()

@@ -210,6 +210,7 @@ def test_another_market_gets_its_prices_from_its_list(site, client, market, name
 
 @with_database
 @pytest.mark.parametrize("market", [MAIN_MARKET, Market(country=""), Market(folder="/fr"), Market(about={})])
+@pytest.mark.cases(2)
 def test_the_main_market_gets_its_prices_from_webhooks(site, market):
     shop = followed(site, ShopifyShop, market=market)
     reprice(shop, 20)
@@ -231,6 +232,7 @@ def test_another_market_keeps_its_currency_if_the_merchant_gets_that_of_the_main
     ("market", "before_check", "after_check"),
     [(MAIN_MARKET, True, True), (Market(folder="/en-ca"), False, False), (Market(about=BRITISH), True, False)],
 )
+@pytest.mark.cases(1)
 def test_the_upgrade_finds_the_market_of_a_shop_that_was_followed_before(site, market, before_check, after_check):
     shop = followed(site, ShopifyShop, market=market)
     PriceSource.objects.update(stated={"currency": "USD"})
