@@ -68,12 +68,15 @@ class Downloader:
             is_short = timedelta(seconds=error.retry_after) <= OPTIONAL_WAIT
             if error.is_refusal and is_short and not self._source.refusals:
                 raise
-            self._save_error(self._key(url, ""), FetchError(str(error), status=404))
+            self._save_as_missing(url, "")
             return None
 
     def forget(self) -> None:
         """Deletes the documents that it has got, so that they are downloaded again next time."""
         SavedDownload.objects.filter(source=self._source.pk, key__in=self._keys).delete()
+
+    def _forget_errors(self) -> None:
+        SavedDownload.objects.filter(source=self._source.pk, key__in=self._keys).exclude(error_status=None).delete()
 
     def _download(self, url: str, etag: str) -> Download:
         return download_document(url, etag=etag)
@@ -92,6 +95,10 @@ class Downloader:
         details = [download.etag, download.last_modified, download.url, download.headers.items()]
         self._save(key, body=body, details=json.dumps(details), error_status=None)
         note_progress(self._source)
+
+    def _save_as_missing(self, url: str, etag: str) -> None:
+        """Keeps a check that continues from asking for a failing document again."""
+        self._save(self._key(url, etag), body=None, details="", error_status=404)
 
     def _save_error(self, key: str, error: FetchError) -> None:
         self._save(key, body=None, details="", error_status=error.status)

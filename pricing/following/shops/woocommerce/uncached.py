@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 
-from pricing.fetching.client import DisallowedError, Download, FetchError, load_robots
+from pricing.fetching.client import BUSY, DisallowedError, Download, FetchError, load_robots
 from pricing.following import labels
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.price_lists import NoPriceListError, parse_json
 from pricing.models import PriceSource
 
 PARAMETER = "_"  # jQuery uses it for the same purpose, so few firewalls mind it
+FAILURES_BEFORE_DOUBT = 2  # after so many failed checks in a row, a server error may be a firewall's answer to it
 
 
 class UncachedDownloader(Downloader):
@@ -33,16 +34,24 @@ class UncachedDownloader(Downloader):
             self._is_parameter_refused = True
             self.note = labels.LIST_MAY_BE_CACHED
 
-        download = self._plain.get(url, etag=etag)
+        try:
+            download = self._plain.get(url, etag=etag)
+        except FetchError as error:
+            if error.is_refusal:  # the shop is busy or down, so the check continues with the parameter
+                self._forget_errors()
+            raise
         self.began_at = min(self.began_at, self._plain.began_at)
         return download
 
     def _get_with_time(self, url: str, etag: str) -> Download | None:
-        """Returns None if the shop refuses the request. Raises if it is busy or down: only its cache would answer."""
+        """Returns None if the shop refuses the request. Raises if it seems to be down: only its cache would answer."""
         try:
             download = super().get(url, etag=etag)
         except FetchError as error:
             if error.is_missing or error.is_denied or isinstance(error, DisallowedError):
+                return None
+            if self._source.failures >= FAILURES_BEFORE_DOUBT and error.status not in BUSY:
+                self._save_as_missing(url, etag)
                 return None
             raise
 

@@ -4,11 +4,12 @@ from datetime import timedelta
 from decimal import Decimal
 
 import pytest
+from django.utils import timezone
 
 from pricing.following import labels
 from pricing.following.shops import downloader
 from pricing.following.sources.checks import check_source
-from pricing.models import FetchHost
+from pricing.models import FetchHost, PriceSource
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import LIST, WooCommerceShop
 from tests.helpers.pictures.shop import TIME_PARAMETER, Answer
@@ -71,6 +72,36 @@ def test_the_cache_is_not_asked_while_the_shop_is_busy_or_down(site, shop, statu
     site.requests.clear()
     check_source(shop.source.pk)
     assert list_requests(site) == [(PRODUCTS, True)]
+
+
+def continue_check(shop):
+    """Checks the shop, and continues once if it has to wait."""
+    for _ in range(2):
+        FetchHost.objects.update(free_at=timezone.now(), next_start_at=timezone.now())
+        if check_source(shop.source.pk) is None:
+            return
+
+
+@pytest.mark.parametrize("status", [503, 500])
+def test_a_shop_that_keeps_failing_is_tried_without_the_parameter(site, shop, status):
+    shop.follow()
+    refuse_parameter(site, Answer(status=status))
+    PriceSource.objects.update(failures=2)
+    site.requests.clear()
+    continue_check(shop)
+    assert list_requests(site) == [(PRODUCTS, True), (PRODUCTS, False), (VARIATIONS, False)]
+    assert shop.source.note == labels.LIST_MAY_BE_CACHED
+
+
+def test_a_shop_that_was_down_is_read_with_the_parameter_again(site, shop):
+    shop.follow()
+    PriceSource.objects.update(failures=2)
+    site.in_front = lambda path: Answer(status=503)
+    continue_check(shop)
+    site.in_front = site.answer
+    site.requests.clear()
+    continue_check(shop)
+    assert list_requests(site) == [(PRODUCTS, True), (VARIATIONS, True)]
 
 
 @pytest.mark.parametrize(
