@@ -205,7 +205,7 @@ def test_another_market_gets_its_prices_from_its_list(site, client, market, name
     assert shop.offers() == {BOTTLE: 33}
 
     staff(client, "view_pricesource")
-    assert f"market <strong>{name}</strong>" in client.get(f"/shops/{shop.source.pk}").text
+    assert f"list is for <strong>{name}</strong>" in client.get(f"/shops/{shop.source.pk}").text
 
 
 @with_database
