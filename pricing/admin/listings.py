@@ -33,7 +33,7 @@ class ListingStateFilter(admin.SimpleListFilter):
         match self.value():
             case "waiting":
                 unmatched = queryset.filter(wine__isnull=True, set_aside_at__isnull=True)
-                return unmatched.exclude(shop_products.AWAITS_PUBLIC_PRICE)
+                return unmatched.exclude(shop_products.IS_UNPUBLISHED)
             case "matched":
                 return queryset.filter(wine__isnull=False)
             case "aside":

@@ -7,7 +7,7 @@ WooCommerce need steps 1, 2 and 6, which `following/webhooks/updates.py` and `ca
 2. `shown_prices.py` replaces a price as entered in WooCommerce by the one that visitors see, or doubts it.
 3. `years.py` settles the vintage, and `state.py` updates the listing.
 4. `identify.py` finds its wine among `known_wines.py` and the shop's own `shop_listings.py`, or plans a new one.
-   `wine_store.py` stores that. A shop's product skips this step until it has had a public price.
+   `wine_store.py` stores that. A shop's product skips this step until it has been public.
 5. `results.py` decides whether the price is recorded. `wine_offers.py` makes one offer of a wine's listings.
 6. `list_waits.py` waits for a followed shop's list to show what a webhook has changed, with `early_readings.py`.
    It begins with a table of the states and events of steps 2 and 6.

@@ -61,6 +61,7 @@ class _ListingBatch:
     removed: str | None
     removed_at: datetime
     remaining: Collection[str]
+    is_public: bool
     has_arrivals: bool
     file: FileContext
 
@@ -102,6 +103,7 @@ def record_prices(
     removed: str | None = None,
     removed_at: datetime | None = None,
     remaining: Collection[str] = (),
+    is_public: bool = True,
     has_arrivals: bool = False,
     file: FileContext = NO_FILE,
 ) -> list[ListingResult]:
@@ -111,9 +113,12 @@ def record_prices(
     `removed` is a system ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
     since `removed_at`, except for those in `prices`. Their results follow at the end.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
+    `is_public` is False for the webhook of a draft or a hidden product.
     `has_arrivals`: a listing that is new to us is also new at the shop.
     """
-    batch = _ListingBatch(merchant, prices, attributes, now, removed, removed_at or now, remaining, has_arrivals, file)
+    batch = _ListingBatch(
+        merchant, prices, attributes, now, removed, removed_at or now, remaining, is_public, has_arrivals, file
+    )
     while True:
         try:
             with transaction.atomic():
@@ -201,13 +206,14 @@ def _unmatch_other_lots(file: FileContext, locked: Mapping[str, _LockedListing])
 
 def _identify(batch: _ListingBatch, locked: Iterable[_LockedListing]) -> wine_store.WineChanges:
     """Gives the listings without a wine theirs, or sets them aside, in memory. Inserts the new wines."""
-    sent_prices = {new.source_id: new.price for new in batch.prices}
-    unmatched = [each for each in locked if _needs_wine(each, sent_prices.get(each.listing.source_id))]
+    public_ids = {new.source_id for new in batch.prices if _is_public(batch, new)}
+    unmatched = [each for each in locked if _needs_wine(each, public_ids)]
     if not unmatched:
         return wine_store.WineChanges()
     if batch.merchant.adds_wines:
         identify.lock()
 
+    sent_prices = {new.source_id: new.price for new in batch.prices}
     items = [_make_item(each, sent_prices.get(each.listing.source_id), batch.file) for each in unmatched]
     identifier = identify.Identifier(
         batch.merchant, now=batch.now, in_file=batch.file.find_listed, is_whole_list=batch.file.is_whole_list
@@ -224,16 +230,20 @@ def _identify(batch: _ListingBatch, locked: Iterable[_LockedListing]) -> wine_st
     return identifier.changes
 
 
-def _needs_wine(locked: _LockedListing, sent_price: Decimal | None) -> bool:
-    """Returns whether to identify a listing now. A shop's product gets its first wine with its first public price.
+def _is_public(batch: _ListingBatch, new: ListedPrice) -> bool:
+    """Returns whether visitors can see a shop's product. An export gives a draft no price, no stock and no link."""
+    if not batch.is_public:
+        return False
+    return bool(new.price or new.in_stock or new.offer_details.get("url"))
 
-    Until then it may be a draft with any name. A product that is only sold out still comes with its price.
-    """
+
+def _needs_wine(locked: _LockedListing, public_ids: Collection[str]) -> bool:
+    """Returns whether to identify a listing now. A shop's product has to be public once: a draft may have any name."""
     listing, before = locked
     if listing.wine_id or listing.set_aside_at:
         return False
     if state.is_shop_product(listing) and not before["wine_id"]:
-        return sent_price is not None or listing.price is not None
+        return listing.source_id in public_ids or listing.price is not None
     return True
 
 

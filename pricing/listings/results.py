@@ -60,7 +60,7 @@ def find_kept_reason(listing: Listing, new: ListedPrice) -> KeptReason | None:
 def _explain_missing_wine(listing: Listing, new: ListedPrice) -> KeptReason:
     if listing.set_aside_at:
         return KeptReason.SET_ASIDE
-    if new.is_shop_product and new.price is None:  # we have not looked for one: it may be a draft
+    if new.is_shop_product and new.price is None and not listing.unclear:  # such as a draft, which needs no wine yet
         return KeptReason.NO_PRICE
     return KeptReason.UNMATCHED
 

@@ -33,7 +33,7 @@ def match_waiting(run: Run) -> None:
 def waiting_listings() -> QuerySet[Listing]:
     """Returns the single bottles without a wine whose merchants may add one."""
     unmatched = Listing.objects.filter(wine=None, occurred_at__isnull=False, set_aside_at=None, sent_wine_id="")
-    unmatched = unmatched.exclude(shop_products.AWAITS_PUBLIC_PRICE)
+    unmatched = unmatched.exclude(shop_products.IS_UNPUBLISHED)
     return unmatched.filter(merchant__adds_wines=True).exclude(name="").exclude(pack__gt=1)
 
 

@@ -23,8 +23,8 @@ from pricing.models import AnyOffer, Listing, Merchant
 from pricing.names.listed import ListedPrice
 
 IS_SHOP_PRODUCT = ~Q(system_id="", handle="")
-# These listings have no wine only because their shop has not published a price yet.
-AWAITS_PUBLIC_PRICE = IS_SHOP_PRODUCT & Q(wine=None, price=None, unclear="", merchant__adds_wines=True)
+# These listings have no wine only because their shop has not published them yet.
+IS_UNPUBLISHED = IS_SHOP_PRODUCT & Q(wine=None, price=None, unclear="", merchant__adds_wines=True)
 RENAME = """
 WITH renamed AS (
     SELECT * FROM unnest(%(ids)s::bigint[], %(wines)s::text[], %(old)s::text[], %(new)s::text[])

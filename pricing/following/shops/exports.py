@@ -4,8 +4,8 @@ from pricing.catalogues.readers.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.rows import RawRow
 
 
-def drop_unpublished_price(raw: RawRow) -> RawRow:
-    """Leaves a draft without a price, as its webhook does, so that it adds no wine."""
+def strip_unpublished(raw: RawRow) -> RawRow:
+    """Leaves a draft without a price and a link, by which listings/recording.py knows that it must add no wine."""
     if raw.availability == NOT_PUBLISHED:
-        return raw._replace(price="")
+        return raw._replace(price="", url="")
     return raw

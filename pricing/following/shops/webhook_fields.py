@@ -79,6 +79,7 @@ class ShopUpdate:
     handle: str = ""  # of a Shopify product, if the webhook has all its variants
     awaited: frozenset[str] = frozenset()  # variations of which only the shop's list can tell whether they are on sale
     is_restored: bool = False  # from WooCommerce's bin
+    is_public: bool = True  # False for a draft or a hidden product, and for a variation that may be of one
 
 
 def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:

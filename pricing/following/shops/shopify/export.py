@@ -11,7 +11,7 @@ from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.following.product_pages.attributes import read_attributes
-from pricing.following.shops.exports import drop_unpublished_price
+from pricing.following.shops.exports import strip_unpublished
 from pricing.following.shops.product_lines import IN_STOCK
 from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.names.codes import InvalidCodeError, read_gtin
@@ -81,7 +81,7 @@ class _VariantBuilder(RowBuilder):
             tags=row["metafields"],
         )
         raw = read_attributes(raw.title, options=options).fill(raw)
-        return validate(drop_unpublished_price(raw))
+        return validate(strip_unpublished(raw))
 
 
 def _choose_barcode(cell: str) -> str:

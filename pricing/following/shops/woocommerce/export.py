@@ -19,7 +19,7 @@ from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import AS_ENTERED, RawRow, RejectedRow, Rows, validate
 from pricing.following.product_pages.attributes import Attribute, read_attributes
-from pricing.following.shops.exports import drop_unpublished_price
+from pricing.following.shops.exports import strip_unpublished
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
 from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE, system_id
 from pricing.tables.columns import Column, Evidence, Kind, most, normalize_name, recognize
@@ -191,7 +191,7 @@ def _complete(product: _Product, parent: _Product | None) -> RawRow | RejectedRo
             availability=NOT_PUBLISHED if is_hidden else raw.availability,
         )
     raw = read_attributes(raw.title, options=options, facts=facts).fill(raw)
-    return validate(drop_unpublished_price(raw))
+    return validate(strip_unpublished(raw))
 
 
 TABLE = TableFormat(tuple(_kinds()), _ProductBuilder, recognize=_recognize)

@@ -88,7 +88,7 @@ def _apply_variation(
     is_newer = not product.changed_at or variation.occurred_at > product.changed_at
     variation = _complete(variation, family.texts, texts.get(product.source_id))
     variation = _date_after_product(variation, listing, product)
-    unpriced = replace(update, prices=[replace(variation, price=None)])
+    unpriced = replace(update, prices=[replace(variation, price=None)], is_public=False)
 
     if listing and state.is_older(variation, listing):
         if state.is_other_wine(variation.listed, listing):

@@ -61,7 +61,7 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     texts = _read_texts(product) if kind in (*WITH_A_PRICE, "variable") else None
     family = _family(product, source_id, texts, is_variation=kind == "variation", is_sold=is_sold)
     if texts is None or kind not in WITH_A_PRICE:
-        return ShopUpdate([], removed=source_id, occurred_at=occurred_at, family=family)
+        return ShopUpdate([], removed=source_id, occurred_at=occurred_at, family=family, is_public=is_sold)
     price = webhook_fields.price(product.get("price"), "price", currency)
     listed, is_price_clear = webhook_fields.describe(texts)
     listed_price = ListedPrice(
@@ -82,7 +82,12 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     if not (is_sold and is_price_clear):
         listed_price = replace(listed_price, price=None)
     return ShopUpdate(
-        [listed_price], removed=None, occurred_at=occurred_at, family=family, is_restored=topic == RESTORED
+        [listed_price],
+        removed=None,
+        occurred_at=occurred_at,
+        family=family,
+        is_restored=topic == RESTORED,
+        is_public=is_sold,
     )
 
 

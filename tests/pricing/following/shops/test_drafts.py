@@ -86,6 +86,18 @@ def test_a_sold_out_product_gets_its_wine_from_the_list_or_a_webhook(site, syste
     assert (listed_cuvees(), shop.offers()) == ({1, 2}, {})
 
 
+@pytest.mark.parametrize("system", [WooCommerceShop, ShopifyShop])
+@pytest.mark.cases(1)
+def test_a_public_product_without_a_price_gets_its_wine(site, system):
+    shop = system(site, [simple(11, 1, 30), simple(12, 2, 0), sold_out := simple(13, 3, 0)])
+    sold_out.variants[0].stock = 0
+    shop.follow()
+    shop.report_product(simple(14, 4, 0))
+    shop.products.append(simple(15, 5, 0))
+    shop.send_export()
+    assert listed_cuvees() == {1, 2, 3, 4, 5}
+
+
 def add_as_0_10_did(shop, product):
     """Stores a draft whose first variant has a wine that has never had an offer, and returns that wine."""
     variant = product.variants[0]
