@@ -15,6 +15,8 @@ from alerts.cover.wines import wines_of
 from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft
 from jobs.lib.database import run
 
+WAITS_FOR_EMAIL = Q(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
+WAITS_FOR_CHANNEL = Q(channel_deliveries__state=ChannelDelivery.State.QUEUED)
 # Django would load each row first, and a search may have a hundred thousand. The notification of an alert for one
 # bottle stays, so that its history says that it was not sent.
 DELETE_WAITING = """
@@ -47,8 +49,9 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
 
 def must_start_anew(before: Alert, after: Alert) -> bool:
     """Returns whether an alert's unsent news cannot follow a change of its vintages or similar wines."""
-    if before.has_matches != after.has_matches:  # one bottle has one memory, and several wines have one each
-        return _select_unsent(before).exists()
+    has_other_memory = before.has_matches != after.has_matches  # one bottle has one, and several wines have one each
+    if has_other_memory and _select_unsent(before).filter(WAITS_FOR_EMAIL).exists():
+        return True
     return bool(_find_dropped_wines(before, after)) and _is_partly_counted(before)
 
 
@@ -77,6 +80,4 @@ def _is_partly_counted(alert: Alert) -> bool:
 
 
 def _select_unsent(alert: Alert) -> QuerySet[Notification]:
-    waits_for_email = Q(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
-    waits_for_channel = Q(channel_deliveries__state=ChannelDelivery.State.QUEUED)
-    return Notification.objects.filter(waits_for_email | waits_for_channel, alert=alert, is_outdated=False)
+    return Notification.objects.filter(WAITS_FOR_EMAIL | WAITS_FOR_CHANNEL, alert=alert, is_outdated=False)

@@ -51,12 +51,12 @@ HAS_MATCHES = """(
 # Looks up each alert and its owner's address by itself: a hundred thousand people need not be read for each chunk.
 # The columns are the fields of LockedAlert.
 LOCK = f"""
-SELECT alert.id, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
+SELECT alert.id, edit_count, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
        CASE WHEN target IS NULL OR created_at >= %(created_since)s THEN created_at END,
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
        {HAS_MATCHES}, {HAS_MATCHES} AND wine_id IS NOT NULL AND last_notified_at IS NOT NULL
-           AND last_notified_at IS DISTINCT FROM matched_email_at, edit_count
+           AND last_notified_at IS DISTINCT FROM matched_email_at
 FROM alerts_alert alert
 WHERE alert.id = ANY(%(ids)s::bigint[]) AND NOT (state = 'paused') AND deleted_at IS NULL
   AND (expires_at IS NULL OR expires_at > %(now)s) AND {eligibility.CONFIRMED_SQL}
@@ -68,6 +68,8 @@ class LockedAlert(NamedTuple):
     """A row of LOCK: the alert's terms, its wine and shopper, and its own memory."""
 
     id: int
+    edit_count: int
+
     kind: str
     currency: str
     target: Decimal | None
@@ -93,11 +95,11 @@ class LockedAlert(NamedTuple):
 
     has_matches: bool
     lacks_matches: bool
-    edit_count: int
 
     def shared_columns(self) -> tuple[Any, ...]:
         """Returns what alerts that are decided together have in common: all but the ID and the number of edits."""
-        return self[1:-1]
+        _id, _edit_count, *shared = self
+        return tuple(shared)
 
     @property
     def is_pending(self) -> bool:

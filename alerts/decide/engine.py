@@ -61,7 +61,12 @@ def decide_on_alerts(
 
 def _drop_edited(alerts: Sequence[LockedAlert], edit_counts: Mapping[int, int]) -> list[LockedAlert]:
     """Leaves out the alerts that were edited after their wines had been read. Their check will see these prices."""
-    return [alert for alert in alerts if edit_counts.get(alert.id, alert.edit_count) == alert.edit_count]
+    unedited = []
+    for alert in alerts:
+        count_before = edit_counts.get(alert.id)
+        if count_before is None or count_before == alert.edit_count:
+            unedited.append(alert)
+    return unedited
 
 
 def _split_by_pairs(alerts: Sequence[LockedAlert], wines: AlertWines) -> Iterator[list[LockedAlert]]:

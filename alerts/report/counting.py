@@ -47,4 +47,5 @@ def count_unnamed(remaining: Collection[GroupSizes | None], *, named: int, when_
         if of_alert is None:
             return when_written
         sizes |= of_alert
+    # The groups still have a named wine whose sale has ended, and that must not be counted instead.
     return min(when_written, sum(sizes.values()) - named)

@@ -73,8 +73,8 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     """Returns the alerts of these notifications that are still met, by user, with current prices."""
     # A collected notification with an open attempt may have been sent in another summary.
     available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
-    # The price check withdraws an outdated one that is collected.
-    available = available.filter(Q(is_outdated=False) | Q(state=COLLECTED))
+    # An outdated one is left out. If it is collected, the price check does that, so that it does not wait for ever.
+    available = available.exclude(Q(is_outdated=True) & ~Q(state=COLLECTED))
     rows, surplus_counts = surplus.load_first(available)
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     decided_prices = {row.pk: row.new_price for row in rows}

@@ -55,8 +55,8 @@ def _settle_chunk(ids: list[int], *, room: int, now: datetime) -> int:
     """Keeps as many of those that still hold as there is room for, and returns their number."""
     collected = Notification.objects.filter(state=State.COLLECTED, open_attempts=0)
     rows = _with_wines(collected).in_bulk(ids)
-    outdated = check_prices(rows.values(), by_email=True, now=now)
-    holding_ids = [pk for pk in ids if pk in rows and pk not in outdated]
+    ended = check_prices(rows.values(), by_email=True, now=now)
+    holding_ids = [pk for pk in ids if pk in rows and pk not in ended]
     collected.filter(pk__in=holding_ids[room:]).update(state=State.UNWANTED, unsent_reason=ONLY_COUNTED, settled_at=now)
     return min(len(holding_ids), room)
 

@@ -42,11 +42,11 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     wanted = _load_wanted(ids, now)
     # An email that may have been sent already has to stay as it was.
     never_sent = [row for row in wanted.values() if not row.open_attempts]
-    outdated = check_prices(never_sent, by_email=True, now=now)
-    to_send = {pk: row for pk, row in wanted.items() if pk not in outdated}
+    no_longer_true = check_prices(never_sent, by_email=True, now=now)
+    to_send = {pk: row for pk, row in wanted.items() if pk not in no_longer_true}
     to_send |= _load_rest_of_repeated_emails(commands, to_send)
 
-    turned_off = set(ids) - to_send.keys() - outdated.keys()
+    turned_off = set(ids) - to_send.keys() - no_longer_true.keys()
     if turned_off:  # they must not count as sent with the rest of their email
         withdraw_turned_off(sorted(turned_off), now=now)
 

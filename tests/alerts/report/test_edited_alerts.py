@@ -313,11 +313,29 @@ def test_an_alert_for_one_bottle_sends_one_email_if_its_new_price_is_met_and_els
     assert [email.subject.partition(", ")[2] for email in emails()] == ["below your £45.00"] * expected
 
 
-@pytest.mark.parametrize("stage", STAGES)
-def test_a_push_names_and_counts_only_the_wines_of_the_alerts_as_they_are_now(stage, monkeypatch):
-    pushes = []
-    monkeypatch.setattr(apprise_services, "send", lambda _, title, text: pushes.append((title, text)))
+@pytest.fixture
+def pushes(monkeypatch):
+    received = []
+    monkeypatch.setattr(apprise_services, "send", lambda _, title, text: received.append((title, text)))
     channels.add_service(user_id=person().pk, address="ntfy://my-wines", now=timezone.now())
+    return received
+
+
+def test_unticking_the_last_wine_sends_a_waiting_push_and_does_not_repeat_its_email(pushes, settings):
+    settings.ALERT_COOLDOWN = timedelta(hours=6)
+    dropped, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk])
+    send_list({own: 40})
+    assert len(emails()) == 1
+
+    edit(alert, similar_wine_ids=[])
+    assert emails() == []
+    run_pending("channel-delivery")
+    assert [title[:21] for title, _ in pushes] == ["Barolo 2001 is £40.00"]
+
+
+@pytest.mark.parametrize("stage", STAGES)
+def test_a_push_names_and_counts_only_the_wines_of_the_alerts_as_they_are_now(stage, pushes):
     wines = list_wines(barolo=13, chablis=14, malbec=12)
     alert = watch("chablis", 50)
     watch("barolo or malbec", 50)
