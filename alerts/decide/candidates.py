@@ -51,7 +51,8 @@ HAS_MATCHES = """(
 # Looks up each alert and its owner's address by itself: a hundred thousand people need not be read for each chunk.
 # The columns are the fields of LockedAlert.
 LOCK = f"""
-SELECT alert.id, edit_count, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
+SELECT alert.id, edit_count,
+       kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
        CASE WHEN target IS NULL OR created_at >= %(created_since)s THEN created_at END,
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
