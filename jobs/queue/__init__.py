@@ -41,3 +41,11 @@ class Partition(NamedTuple):
     def number(self) -> int:
         """Returns a number that no other partition of any subscription has."""
         return self.subscription << 15 | self.part
+
+
+def in_range(ids: str = "%(ids)s::bigint[]") -> str:
+    """Returns the SQL of a condition that goes with `id = ANY (ids)` for the deliveries of a partition. `ids` is SQL.
+
+    If Postgres 15 or 16 believes the table to be empty, it does not look up such IDs, and reads the whole partition.
+    """
+    return f"id BETWEEN (SELECT min(n) FROM unnest({ids}) n) AND (SELECT max(n) FROM unnest({ids}) n)"  # noqa: S608

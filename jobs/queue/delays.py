@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from jobs.lib.database import fetch_in_index_order, fetch_tuples, fetch_value
-from jobs.queue import ONE_AT_A_TIME, Partition
+from jobs.queue import ONE_AT_A_TIME, Partition, in_range
 
 # The first column of the indexes, equal to `Partition.number`. With the two columns themselves, the planner could take
 # the primary key instead, and would walk through all delayed deliveries.
@@ -51,7 +51,7 @@ BLOCKED_KEY = f"CASE WHEN delayed AND key <> event_id AND NOT key ^@ '{ONE_AT_A_
 # They stay delayed, so the next poll releases those that are due.
 END_DELAYS = f"""
 UPDATE jobs_delivery SET visible_at = statement_timestamp()
-WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s::bigint[])
+WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s::bigint[]) AND {in_range()}
   AND delayed AND visible_at > statement_timestamp()
 RETURNING event_id, {BLOCKED_KEY}
 """  # noqa: S608

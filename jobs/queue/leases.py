@@ -26,7 +26,7 @@ from jobs.lib.database import (
 )
 from jobs.lib.database.sql_files import read_statements
 from jobs.messages import PRIORITY, Message, dumps
-from jobs.queue import Partition, ledger
+from jobs.queue import Partition, in_range, ledger
 from jobs.queue.scans import ScanResult, read_messages
 from jobs.queue.settle import HeldDeliveries
 
@@ -102,7 +102,7 @@ def limit_waits(*, for_ack: bool = False, seconds_left: float = math.inf) -> Non
 ACK = f"""
 WITH deleted AS (
     DELETE FROM jobs_delivery
-    WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s::bigint[])
+    WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (%(ids)s::bigint[]) AND {in_range()}
       AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint
     RETURNING event_id, receive_count, first_received_at, failures
 ),
@@ -154,16 +154,16 @@ def ack(
     return count, set(fresh)
 
 
-RENEW = """
+RENEW = f"""
 UPDATE jobs_delivery SET visible_at = clock_timestamp() + %(lease)s * interval '1 second'
-WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND id = ANY (ARRAY(
+WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND {in_range()} AND id = ANY (ARRAY(
     SELECT id FROM jobs_delivery
-    WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND id = ANY (%(ids)s::bigint[])
+    WHERE (subscription_id, part) = (%(subscription)s, %(part)s) AND id = ANY (%(ids)s::bigint[]) AND {in_range()}
       AND lease_token = (%(tokens)s::jsonb ->> id::text)::bigint
     FOR UPDATE SKIP LOCKED
 ))
 RETURNING id
-"""
+"""  # noqa: S608
 
 
 def renew(held: Iterable[tuple[Claim, Message]]) -> set[int]:

@@ -39,10 +39,11 @@ def row_of(consumer: str, event_id: str) -> str:
     return f"(SELECT processed_at FROM processed_messages WHERE {condition} OFFSET 0)"  # noqa: S608
 
 
-FIND_APPLIED = """
-SELECT consumer_name, event_id, processed_at FROM processed_messages
-WHERE consumer_name = ANY (%s) AND event_id = ANY (%s)
-"""
+FIND_APPLIED = f"""
+SELECT consumer.name, event.id, applied.processed_at
+FROM unnest(%s::text[]) AS consumer (name), unnest(%s::text[]) AS event (id),
+LATERAL {row_of("consumer.name", "event.id")} applied
+"""  # noqa: S608
 
 
 def find_applied(consumers: Sequence[str], event_ids: Sequence[str]) -> dict[tuple[str, str], datetime]:

@@ -11,7 +11,7 @@ from django.db import transaction
 
 from jobs.lib.database import fetch_in_index_order, fetch_tuples
 from jobs.messages import Message
-from jobs.queue import ONE_AT_A_TIME, Partition, delays, routing
+from jobs.queue import ONE_AT_A_TIME, Partition, delays, in_range, routing
 from jobs.queue.notifications import notify_workers
 
 WINDOW = 5_000  # how many of the following deliveries are searched for the same key
@@ -57,6 +57,7 @@ parked AS (
         SELECT ctid FROM jobs_delivery
         WHERE subscription_id = %(subscription)s AND part = %(part)s AND lease_token IS NULL
           AND id = ANY (%(id)s::bigint || ARRAY(SELECT id FROM following WHERE key = %(key)s))
+          AND {in_range("%(id)s::bigint || ARRAY(SELECT id FROM following)")}
         FOR UPDATE SKIP LOCKED
     ))
     RETURNING 1

@@ -13,7 +13,7 @@ from typing import Any
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value, joining_whole_tables
 from jobs.messages import UNSTORABLE, Message, NewMessage, dumps, replace_unstorable
-from jobs.queue import Partition, dead_letter_rows, ledger, priorities, routing
+from jobs.queue import Partition, dead_letter_rows, in_range, ledger, priorities, routing
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,8 @@ SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = 
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
                     ELSE {EARLIER.format(failures="d.failures", attempt=ATTEMPT)}
                          || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())) END
-WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {OURS}
+WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {in_range()}
+  AND {OURS}
 """  # noqa: S608
 
 
@@ -107,7 +108,8 @@ OF_ATTEMPTS = """jsonb_path_query_array(deleted.failures,
 DEAD_LETTER = f"""
 WITH deleted AS (
     DELETE FROM jobs_delivery d
-    WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {OURS}
+    WHERE d.subscription_id = %(subscription)s AND d.part = %(part)s AND d.id = ANY (%(ids)s::bigint[]) AND {in_range()}
+      AND {OURS}
     RETURNING *
 ),
 before AS (

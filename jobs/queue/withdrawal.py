@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from jobs.lib.database import execute, fetch_all, fetch_in_index_order, fetch_tuples
-from jobs.queue import Partition, delays, routing
+from jobs.queue import Partition, delays, in_range, routing
 
 SKIP_REDRIVES = """
 UPDATE jobs_deadletter SET outcome = 'suppressed', settled_at = clock_timestamp()
@@ -30,9 +30,10 @@ WHERE subscription_id = (SELECT subscription_id FROM place) AND part = (SELECT p
 RETURNING subscription_id, part, {delays.BLOCKED_KEY} AS blocked_key
 """  # noqa: S608
 _IS_LEASED = "lease_token IS NOT NULL AND visible_at > clock_timestamp()"
+_IDS = "string_to_array(%(ids)s, ' ')::bigint[]"
 DELETE_DELIVERIES = f"""
 DELETE FROM jobs_delivery
-WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY (string_to_array(%(ids)s, ' ')::bigint[])
+WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY ({_IDS}) AND {in_range(_IDS)}
   AND NOT (%(spare_leased)s AND {_IS_LEASED})
 RETURNING event_id, lease_token IS NOT NULL, {delays.BLOCKED_KEY}
 """  # noqa: S608
