@@ -8,7 +8,7 @@ from pricing.models import Merchant, PriceSource, SigningSecret
 
 def check_shops(run: Run) -> None:
     shops = PriceSource.shops.filter(kind=PriceSource.Kind.SHOPIFY).exclude(stated__has_key="market")
-    secrets = SigningSecret.objects.filter(kind=SigningSecret.Kind.SHOPIFY)
+    secrets = SigningSecret.objects.all()  # of any kind, since a worker may read only their merchants
     merchants = Merchant.objects.filter(pk__in=shops.values("merchant")).filter(pk__in=secrets.values("merchant"))
     for done, merchant in enumerate(merchants, start=1):
         with run.fenced():
