@@ -129,7 +129,7 @@ def fill() -> dict[str, Any]:
     return {"alert": price_alert.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk, "photo": photo.pk}
 
 
-@pytest.mark.expensive
+@pytest.mark.slow
 def test_pages_read_growing_tables_by_index() -> None:
     ids = fill()
     client = Client()

@@ -279,13 +279,13 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column unused_webhook_asked_at of pricing_pricesource. "
+        "This code does not know the column unused_webhook_at of pricing_pricesource. "
+        "This code does not know the column unused_webhook_cause of pricing_pricesource. "
         "This code does not know the column edit_count of alerts_alert. "
         "This code does not know the column is_outdated of alerts_notification. "
         "This code does not know the column wine_groups of alerts_notification. "
-        "This code does not know the column wine_groups of alerts_reportdraft. "
-        "This code does not know the column unused_webhook_asked_at of pricing_pricesource. "
-        "This code does not know the column unused_webhook_at of pricing_pricesource. "
-        "This code does not know the column unused_webhook_cause of pricing_pricesource.",
+        "This code does not know the column wine_groups of alerts_reportdraft.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
