@@ -15,7 +15,7 @@ import pytest
 from django.db import connection
 from django.utils import timezone
 
-from tests.helpers import database_clock
+from tests.helpers import database_clock, databases
 from tests.helpers.feeds.server import database_url
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
@@ -63,14 +63,10 @@ def connect_to(release: str) -> Iterator[None]:
         cursor.execute(f'CREATE DATABASE "{name}"')
     url = database_url().replace(f"/{tests}", f"/{name}", 1)
     restore(release, url)
-    connection.close()
-    connection.settings_dict["NAME"] = name
     try:
-        with at_its_time(url):
+        with databases.connected_to(name), at_its_time(url):
             yield
     finally:
-        connection.close()
-        connection.settings_dict["NAME"] = tests
         with connection.cursor() as cursor:
             cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
 

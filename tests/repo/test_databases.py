@@ -3,8 +3,10 @@
 from dataclasses import replace
 
 import pytest
+from django.contrib.contenttypes.models import ContentType
 
 from jobs.lib.database import execute, fetch_value
+from pricing.models import Wine
 from tests.helpers import clean, databases, declarations
 from winecellar.routes import ROUTES
 from winecellar.schedule import SCHEDULE
@@ -66,3 +68,16 @@ def test_an_emptied_database_has_the_rows_that_batches_lock(work_of_a_test):
     clean.empty_database()
     partitions = fetch_value("SELECT sum(partitions) FROM jobs_subscription")
     assert fetch_value("SELECT count(*) FROM jobs_partition") == partitions
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_each_database_gives_its_own_ids_of_content_types():
+    own_id = ContentType.objects.get_for_model(Wine).pk
+    databases.create("other_content_types")
+    with databases.connected_to("other_content_types"):
+        execute("DELETE FROM auth_permission")
+        execute("UPDATE django_content_type SET id = -id")
+        assert ContentType.objects.get_for_model(Wine).pk == -own_id
+    databases.drop("other_content_types")
+    assert ContentType.objects.get_for_model(Wine).pk == own_id

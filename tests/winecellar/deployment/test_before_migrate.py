@@ -19,18 +19,15 @@ MIGRATE = "Run manage.py migrate."
 @pytest.fixture
 def empty_database(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """A database without tables, in place of the tests' own."""
-    name, own = f"{connection.settings_dict['NAME']}_empty", connection.settings_dict["NAME"]
+    name = f"{connection.settings_dict['NAME']}_empty"
     databases.drop(name)
     with psycopg.connect(databases.url(), autocommit=True) as session:
         session.execute(f'CREATE DATABASE "{name}"')
-    connection.close()
-    connection.settings_dict["NAME"] = name
     unchecked = health._MigrationCheck()
     monkeypatch.setattr(health, "is_migrated", unchecked)
     monkeypatch.setattr(middleware, "is_migrated", unchecked)
-    yield
-    connection.close()
-    connection.settings_dict["NAME"] = own
+    with databases.connected_to(name):
+        yield
     databases.drop(name)
 
 

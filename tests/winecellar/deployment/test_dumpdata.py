@@ -3,7 +3,6 @@
 import json
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -36,18 +35,6 @@ WHERE table_schema = current_schema() AND column_name = 'id' AND (is_identity = 
 """
 
 
-@contextmanager
-def connected_to(database: str) -> Iterator[None]:
-    tests = connection.settings_dict["NAME"]
-    connection.close()
-    connection.settings_dict["NAME"] = database
-    try:
-        yield
-    finally:
-        connection.close()
-        connection.settings_dict["NAME"] = tests
-
-
 @pytest.fixture(scope="module")
 def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     """The dump of SOURCE, which has the data of the last release. It has been loaded into COPY."""
@@ -55,12 +42,12 @@ def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest
     databases.create(COPY)
     with empty_database(SOURCE), django_db_blocker.unblock():
         dumps.restore(PREVIOUS_RELEASE, databases.url(SOURCE))
-        with dumps.at_its_time(databases.url(SOURCE)), connected_to(SOURCE):
+        with dumps.at_its_time(databases.url(SOURCE)), databases.connected_to(SOURCE):
             call_command("migrate", verbosity=0)
             # The newest offer is a special one, whose ID Django does not look at when it resets the sequence.
             connection.cursor().execute("UPDATE pricing_specialoffer SET id = nextval('pricing_offer_id_seq')")
             call_command("dumpdata", *PORTABLE, output=str(path))
-        with connected_to(COPY):
+        with databases.connected_to(COPY):
             call_command("loaddata", path, verbosity=0)
         yield path
     databases.drop(COPY)
