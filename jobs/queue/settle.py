@@ -216,7 +216,7 @@ chosen AS MATERIALIZED (
     SELECT l.id AS dead_letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
            l.attributes, s.id AS subscription_id, s.partitions, s.salt, r.body, r.body IS NOT NULL AS is_corrected
     FROM writer, jsonb_to_recordset(%(dead_letters)s::jsonb) AS r (id bigint, body jsonb)
-    JOIN jobs_deadletter l ON l.id = r.id AND l.id = ANY (%(ids)s::bigint[])
+    JOIN (SELECT * FROM jobs_deadletter WHERE id = ANY (%(ids)s::bigint[]) OFFSET 0) l ON l.id = r.id
     JOIN jobs_subscription s ON s.name = l.subscription_name
     WHERE NOT EXISTS {ledger.row_of("l.subscription_name", "l.event_id")}
 ),

@@ -23,12 +23,13 @@ def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
     )
 
 
+# With `redrive_id =`, Postgres 15 may take the index of the redrive, and read all its dead letters for each batch.
 SAVE_OUTCOMES = """
 UPDATE jobs_deadletter l SET older = id = ANY (%(superseded)s::bigint[]), (outcome, sent_at, settled_at) = (
     SELECT saved, CASE WHEN saved = 'sent' THEN clock_timestamp() END,
            CASE WHEN saved <> 'sent' THEN clock_timestamp() END
     FROM jsonb_extract_path_text(%(outcomes)s::jsonb, l.id::text) AS saved)
-WHERE id = ANY (%(ids)s::bigint[]) AND redrive_id = %(redrive)s
+WHERE id = ANY (%(ids)s::bigint[]) AND redrive_id IS NOT DISTINCT FROM %(redrive)s
 """
 
 
