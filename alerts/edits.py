@@ -6,17 +6,21 @@ reported, so its check finds all that meets it now.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection
 
-from django.db.models import Q, QuerySet
+from django.db import OperationalError, transaction
+from django.db.models import Exists, OuterRef, Q, QuerySet
 
+from alerts.constants import WINES_PER_ALERT
 from alerts.cover.searches import list_covered
 from alerts.cover.wines import wines_of
 from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft
-from jobs.lib.database import run
+from jobs.lib.database import is_locked, run
 
 WAITS_FOR_EMAIL = Q(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
-WAITS_FOR_CHANNEL = Q(channel_deliveries__state=ChannelDelivery.State.QUEUED)
+LOCK_TRIES = 40
+LOCK_PAUSE_SECONDS = 0.05
 # Django would load each row first, and a search may have a hundred thousand. The notification of an alert for one
 # bottle stays, so that its history says that it was not sent.
 DELETE_WAITING = """
@@ -29,7 +33,7 @@ def start_anew(alert: Alert, *, kept_ids: Collection[str] = ()) -> None:
     """Outdates the alert's notifications and deletes its matches, except those about the wines with `kept_ids`."""
     run(DELETE_WAITING, [alert.pk, list(kept_ids)], keep_plan=False)
     current = Notification.objects.filter(alert=alert, is_outdated=False)
-    current.exclude(vintage__in=kept_ids).update(is_outdated=True)
+    _outdate(current.exclude(vintage__in=kept_ids))
     AlertMatch.objects.filter(alert=alert).exclude(wine__in=kept_ids).delete()
 
 
@@ -39,9 +43,10 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
     With a price, the check finds each wine again. Without one, it would miss a drop before a wine's last change.
     """
     has_same_offers = before.shopper("") == after.shopper("") and before.saved_search.low == after.saved_search.low
-    if after.target is not None or not has_same_offers or _is_partly_counted(before):
+    unsent = _select_for_any_channel(before)
+    if after.target is not None or not has_same_offers or _may_lack_wines(before, unsent):
         return set()
-    unsent_ids = set(_select_unsent(before).values_list("vintage", flat=True))
+    unsent_ids = set(unsent.values_list("vintage", flat=True))
     if not unsent_ids:
         return set()
     return unsent_ids.intersection(list_covered(after.saved_search, limit=None))
@@ -49,10 +54,12 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
 
 def must_start_anew(before: Alert, after: Alert) -> bool:
     """Returns whether an alert's unsent news cannot follow a change of its vintages or similar wines."""
-    has_other_memory = before.has_matches != after.has_matches  # one bottle has one, and several wines have one each
-    if has_other_memory and _select_unsent(before).filter(WAITS_FOR_EMAIL).exists():
+    for_email = Notification.objects.filter(WAITS_FOR_EMAIL, alert=before, is_outdated=False)
+    # An alert for one bottle remembers its last email itself, and one for several wines does so in their matches. So
+    # the price check would compare a notification about the alert's own wine with the wrong memory.
+    if before.has_matches != after.has_matches and for_email.filter(vintage=None, open_attempts=0).exists():
         return True
-    return bool(_find_dropped_wines(before, after)) and _is_partly_counted(before)
+    return bool(_find_dropped_wines(before, after)) and _may_lack_wines(before, for_email)
 
 
 def drop_wines(before: Alert, after: Alert) -> None:
@@ -60,7 +67,7 @@ def drop_wines(before: Alert, after: Alert) -> None:
     dropped_ids = _find_dropped_wines(before, after)
     dropped = Notification.objects.filter(alert=before, vintage__in=dropped_ids)
     dropped.filter(report_after__isnull=False).delete()
-    dropped.update(is_outdated=True)
+    _outdate(dropped)
     AlertMatch.objects.filter(alert=before, wine__in=dropped_ids).delete()
 
 
@@ -71,13 +78,39 @@ def _find_dropped_wines(before: Alert, after: Alert) -> set[str]:
     return set(wines_of([before])[before.pk].ids) - set(wines_of([after])[after.pk].ids)
 
 
-def _is_partly_counted(alert: Alert) -> bool:
-    """Returns whether an unsent report may only count some of the alert's wines. We no longer know which they are."""
-    unsent = _select_unsent(alert)
-    if ReportDraft.objects.filter(owner_id=alert.user_id).exists():
-        return unsent.exists()
-    return unsent.filter(more_wines__gt=0).exists()
+def _may_lack_wines(alert: Alert, unsent: QuerySet[Notification]) -> bool:
+    """Returns whether a report may have left some of the alert's wines out of `unsent`, and only counts them."""
+    if unsent.count() < WINES_PER_ALERT:
+        return False
+    is_drafting = ReportDraft.objects.filter(owner_id=alert.user_id).exists()
+    return is_drafting or unsent.filter(more_wines__gt=0).exists()
 
 
-def _select_unsent(alert: Alert) -> QuerySet[Notification]:
-    return Notification.objects.filter(WAITS_FOR_EMAIL | WAITS_FOR_CHANNEL, alert=alert, is_outdated=False)
+def _select_for_any_channel(alert: Alert) -> QuerySet[Notification]:
+    """Selects the alert's notifications that wait for their email, summary, push or webhook."""
+    queued = ChannelDelivery.objects.filter(notification=OuterRef("pk"), state=ChannelDelivery.State.QUEUED)
+    return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert=alert, is_outdated=False)
+
+
+def _outdate(notifications: QuerySet[Notification]) -> None:
+    """Marks notifications as outdated.
+
+    A worker that sends them locks them in any order, and not their alert. If we waited for it while we held some of
+    them, that could deadlock.
+    """
+    for _ in range(LOCK_TRIES):
+        if _lock_all_or_none(notifications):
+            break
+        time.sleep(LOCK_PAUSE_SECONDS)
+    notifications.update(is_outdated=True)
+
+
+def _lock_all_or_none(notifications: QuerySet[Notification]) -> bool:
+    try:
+        with transaction.atomic():
+            list(notifications.select_for_update(no_key=True, nowait=True).values_list("pk"))
+    except OperationalError as error:
+        if not is_locked(error):
+            raise
+        return False
+    return True

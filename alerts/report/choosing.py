@@ -9,9 +9,9 @@ from decimal import Decimal
 from itertools import zip_longest
 from typing import NamedTuple
 
+from alerts.constants import WINES_PER_ALERT
 from pricing.names.bottle_sizes import BOTTLE_ML
 
-WINES_PER_ALERT = 10  # of one report
 # A report with so many notifications takes no further turn. Its email checks the price of each.
 ENOUGH_NOTIFICATIONS = 2_500
 

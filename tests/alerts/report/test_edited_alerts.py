@@ -5,13 +5,14 @@ from contextlib import nullcontext
 from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
+from types import SimpleNamespace
 from uuid import uuid4
 
 import pytest
 from django.core import mail
 from django.utils import timezone
 
-from alerts import services
+from alerts import edits, services
 from alerts.decide import engine
 from alerts.deliver.channels import apprise_services
 from alerts.deliver.channels import services as channels
@@ -31,6 +32,7 @@ from tests.helpers.alerts.market import ask, set_rates
 from tests.helpers.alerts.summaries import subscriber
 from tests.helpers.cast import person
 from tests.helpers.jobs.consumers import turn
+from tests.helpers.jobs.sessions import Open, elsewhere
 from tests.helpers.searches.shops import bottle, emails, lines, send_list, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
@@ -246,24 +248,27 @@ def test_unticking_a_wine_whose_email_waits_sends_nothing_and_keeps_the_others_i
     assert list_weekly_lines() == ["Barolo 2001", "Barolo 2002"]
 
 
+@pytest.mark.parametrize("has_long_search", [False, True])
 @pytest.mark.parametrize("is_search", [False, True])
-def test_a_waiting_drop_of_an_alert_without_a_price_survives_a_small_second_step_and_an_edit(is_search):
+def test_a_waiting_drop_without_a_price_survives_a_small_second_step_and_an_edit(is_search, has_long_search):
     subscriber("daily")
-    wines = list_wines(chablis=1, malbec=1)
-    [chablis], [malbec] = wines.values()
+    wines = list_wines(chablis=1, malbec=1, barolo=11)
+    [chablis], [malbec] = wines["chablis"], wines["malbec"]
+    if has_long_search:  # the report only counts one of its wines
+        watch("barolo", 50)
     if is_search:
         alert = watch("malbec or chablis")
     else:
         alert = ask(of=malbec, currency="GBP", kind=Alert.Kind.ANY, similar_wine_ids=[chablis.pk])
     emails()
     for price in (40, 39):
-        reduce(wines, chablis=price, malbec=price)
+        reduce(wines, chablis=price, malbec=price, barolo=45)
         emails()
 
     edit(alert, search=SavedSearch("malbec") if is_search else None, similar_wine_ids=[])
     emails()
     create_summary()
-    assert wines_in(read_summary()) == {"Malbec"}
+    assert wines_in(read_summary()) - {"Barolo"} == {"Malbec"}
 
 
 def test_an_alert_that_gains_a_cheaper_vintage_while_its_email_waits_reports_each_wine_once():
@@ -288,6 +293,57 @@ def test_an_alert_that_gains_wines_still_sends_the_waiting_email_once(stage):
 
     edit(alert, any_vintage=True)
     assert [lines(email)[0][:18] for email in emails()] == ["Barolo 2001 £40.00"]
+
+
+def test_an_email_whose_answer_was_lost_keeps_its_id_when_its_alert_gains_wines():
+    _, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    emails()
+    send_list({own: 40})
+    let_email_wait()
+    [command] = find_messages([LoggedMessage.objects.get(body__has_key="notification_id").event_id])
+    [first] = email_handler.prepare([command])
+
+    edit(alert, any_vintage=True)
+    assert [email.message()["Message-ID"] for email in emails()] == [first.message()["Message-ID"]]
+
+
+@pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
+def test_unticking_the_last_wine_while_its_email_waits_does_not_repeat_the_alerts_own(stage, settings):
+    settings.ALERT_COOLDOWN = timedelta(hours=6)
+    dropped, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk])
+    send_list({own: 40})
+    assert len(emails()) == 1
+    send_list({dropped: 25, own: 41})
+    stage()
+
+    edit(alert, similar_wine_ids=[])
+    assert emails() == []
+
+
+@pytest.mark.django_db(transaction=True)
+def test_an_edit_holds_no_notification_while_it_waits_for_the_worker_that_sends_them(monkeypatch):
+    wines = list_wines(chablis=3)
+    alert = watch("", 50)
+    emails()
+    reduce(wines, chablis=25)
+    let_email_wait()
+    first_id, middle_id, last_id = Notification.objects.order_by("pk").values_list("pk", flat=True)
+
+    def lock(*ids):
+        return list(Notification.objects.filter(pk__in=ids).select_for_update(nowait=True))
+
+    with elsewhere() as worker:
+        sending = Open(worker, lambda: lock(middle_id))
+
+        def finish_sending(_seconds):
+            worker.run(lambda: lock(first_id, last_id))
+            sending.end()
+
+        monkeypatch.setattr(edits, "time", SimpleNamespace(sleep=finish_sending))
+        edit(alert, search=SavedSearch("malbec"))
+    assert emails() == []
 
 
 KINDS = {
@@ -349,6 +405,35 @@ def test_a_push_names_and_counts_only_the_wines_of_the_alerts_as_they_are_now(st
     [(title, text)] = pushes
     assert title.startswith("Barolo")
     assert "also found 24 more wines" in text
+
+
+def test_unticking_a_wine_does_not_repeat_a_long_email_whose_push_waits(pushes):
+    *others, own = list_vintages(13)
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[wine.pk for wine in others])
+    emails()
+    send_list(dict.fromkeys([*others, own], 40))
+    assert len(emails()) == 1
+
+    edit(alert, similar_wine_ids=[wine.pk for wine in others[1:]])
+    assert emails() == []
+
+
+def test_a_wine_that_was_pushed_stays_in_the_waiting_summary_when_its_alert_gains_a_cheaper_one(pushes):
+    subscriber("daily")
+    other, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    emails()
+    send_list({own: 40})
+    emails()
+    run_pending("channel-delivery")
+    assert len(pushes) == 1
+
+    edit(alert, any_vintage=True)
+    emails()
+    send_list({other: 25})
+    emails()
+    create_summary()
+    assert sorted(line["name"] for line in Digest.objects.get().facts["fired"]) == ["Barolo 2000", "Barolo 2001"]
 
 
 def create_summary():
