@@ -20,7 +20,7 @@ from typing import Any
 
 from django.conf import settings
 from django.db.models import Exists, F, OuterRef, Q, QuerySet, Subquery
-from django.db.models.functions import Coalesce
+from django.db.models.functions import Coalesce, Greatest
 from django.urls import reverse
 
 from jobs.admin.base import change_url
@@ -82,19 +82,20 @@ def _find_silent_senders(now: datetime, downtimes: Downtimes) -> Iterator[Condit
     quiet = ShopRhythm.objects.filter(
         last_at__lt=now - settings.SHOP_SILENT_AFTER, last_at__gt=now - settings.SHOP_GONE_AFTER
     )
-    # Webhooks that we do not use still arrive, and the shop's page explains them.
-    unused_since = PriceSource.shops.filter(merchant=OuterRef("merchant"), unused_webhook_at__gt=OuterRef("last_at"))
-    only_unused = Exists(unused_since.filter(kind=OuterRef("system")))
-    for rhythm in quiet.exclude(only_unused).select_related("merchant"):
+    # A webhook that we do not use ends a silence too, and the shop's page explains it.
+    shops = PriceSource.shops.filter(merchant=OuterRef("merchant"), kind=OuterRef("system"))
+    unused_at = shops.exclude(unused_webhook_at=None).order_by("-unused_webhook_at").values("unused_webhook_at")
+    heard_at = Greatest("last_at", Subquery(unused_at[:1]))
+    for rhythm in quiet.annotate(heard_at=heard_at).select_related("merchant"):
         pause = max(rhythm.longest, rhythm.longest_before)
         if not _is_overdue(
             first_at=rhythm.since,
             last_at=rhythm.last_at,
             longest_pause=pause,
-            silence=downtimes.running_time(rhythm.last_at, now),
+            silence=downtimes.running_time(rhythm.heard_at, now),
         ):
             continue
-        facts = {"shop": rhythm.merchant.name, "duration": span(now - rhythm.last_at), "pause": span(pause)}
+        facts = {"shop": rhythm.merchant.name, "duration": span(now - rhythm.heard_at), "pause": span(pause)}
         if rhythm.system == arrivals.API:
             yield _condition(rhythm.merchant, API, labels.API_SILENT.format(**facts))
         else:

@@ -178,6 +178,18 @@ def test_unused_webhooks_raise_no_alarm_and_keep_no_offer_from_lapsing(site):
 
 
 @with_database
+def test_one_webhook_of_a_copy_does_not_hide_for_good_that_those_of_the_shop_have_stopped(site):
+    shop = followed(site)
+    reprice(shop, 25)
+    reprice(shop.make_copy(), 9)
+    long_ago = timezone.now() - timedelta(days=8)
+    ShopRhythm.objects.update(since=long_ago - timedelta(days=60), last_at=long_ago)
+    PriceSource.objects.update(unused_webhook_at=long_ago + timedelta(days=5))
+    [condition] = find_missing_prices(timezone.now())
+    assert "3 d" in condition.summary
+
+
+@with_database
 def test_a_stored_webhook_of_a_copy_changes_no_offer_when_it_is_processed_again(site):
     shop = followed(site, tax_factor="1.2")
     reprice(shop.make_copy(), 9)
