@@ -38,7 +38,7 @@ def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant
     client.post(address, guess | {"sheet0-column_4": "bottle_price"})
     assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
     assert prices() == {"wn_1": "20.00"}
-    assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings["file"]  # for the previous release
+    assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings["file"]
     assert prices() == {"wn_1": "21.00"}
     client.post(address, guess)  # an older file is not imported again
     assert CatalogueFile.objects.count() == 3
