@@ -55,9 +55,9 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
 def must_start_anew(before: Alert, after: Alert) -> bool:
     """Returns whether an alert's unsent news cannot follow a change of its vintages or similar wines."""
     for_email = Notification.objects.filter(WAITS_FOR_EMAIL, alert=before, is_outdated=False)
-    # An alert for one bottle remembers its last email itself, and one for several wines does so in their matches. So
-    # the price check would compare a notification about the alert's own wine with the wrong memory.
-    if before.has_matches != after.has_matches and for_email.filter(vintage=None, open_attempts=0).exists():
+    # An alert for one bottle remembers its last email itself, and one for several wines does so in their matches.
+    # Neither memory can take back an email of the other kind.
+    if before.has_matches != after.has_matches and for_email.exists():
         return True
     return bool(_find_dropped_wines(before, after)) and _may_lack_wines(before, for_email)
 
@@ -80,10 +80,13 @@ def _find_dropped_wines(before: Alert, after: Alert) -> set[str]:
 
 def _may_lack_wines(alert: Alert, unsent: QuerySet[Notification]) -> bool:
     """Returns whether a report may have left some of the alert's wines out of `unsent`, and only counts them."""
-    if unsent.count() < WINES_PER_ALERT:
-        return False
-    is_drafting = ReportDraft.objects.filter(owner_id=alert.user_id).exists()
-    return is_drafting or unsent.filter(more_wines__gt=0).exists()
+    if ReportDraft.objects.filter(owner_id=alert.user_id).exists():
+        return unsent.exists()
+    for groups in unsent.filter(more_wines__gt=0).values_list("wine_groups", flat=True):
+        # A report has no groups if all its wines are of this alert.
+        if groups is None or sum(groups.values()) > WINES_PER_ALERT:
+            return True
+    return False
 
 
 def _select_for_any_channel(alert: Alert) -> QuerySet[Notification]:
@@ -96,7 +99,7 @@ def _outdate(notifications: QuerySet[Notification]) -> None:
     """Marks notifications as outdated.
 
     A worker that sends them locks them in any order, and not their alert. If we waited for it while we held some of
-    them, that could deadlock.
+    them, that could deadlock. So we try to get them all at once, and wait only after LOCK_TRIES.
     """
     for _ in range(LOCK_TRIES):
         if _lock_all_or_none(notifications):

@@ -138,7 +138,7 @@ def _longest_pause(times: Sequence[datetime]) -> timedelta:
 def _is_overdue(*, first_at: datetime, last_at: datetime, longest_pause: timedelta, silence: timedelta) -> bool:
     """Returns whether a shop has been silent for much longer than usual.
 
-    `silence` is for how long the site has run since `last_at`.
+    `silence` is for how long the site has run since we last heard from the shop.
     """
     is_rhythm_known = last_at - first_at >= settings.SHOP_RHYTHM_KNOWN_AFTER
     return bool(is_rhythm_known and silence > max(2 * longest_pause, settings.SHOP_SILENT_AFTER))

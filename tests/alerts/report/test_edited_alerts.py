@@ -295,31 +295,43 @@ def test_an_alert_that_gains_wines_still_sends_the_waiting_email_once(stage):
     assert [lines(email)[0][:18] for email in emails()] == ["Barolo 2001 £40.00"]
 
 
-def test_an_email_whose_answer_was_lost_keeps_its_id_when_its_alert_gains_wines():
-    _, own = list_vintages(2)
-    alert = ask(50, of=own, currency="GBP")
-    emails()
-    send_list({own: 40})
-    let_email_wait()
+def fail_to_send():
     [command] = find_messages([LoggedMessage.objects.get(body__has_key="notification_id").event_id])
-    [first] = email_handler.prepare([command])
-
-    edit(alert, any_vintage=True)
-    assert [email.message()["Message-ID"] for email in emails()] == [first.message()["Message-ID"]]
+    assert email_handler.prepare([command]) != [None]
+    email_handler.on_failure(command)
 
 
-@pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
-def test_unticking_the_last_wine_while_its_email_waits_does_not_repeat_the_alerts_own(stage, settings):
+@pytest.mark.parametrize("has_other_search", [False, True])
+def test_wines_that_a_report_has_left_out_are_named_although_one_of_its_prices_has_risen(has_other_search):
+    *dropped, kept, own = list_vintages(14)
+    [malbec] = list_wines(malbec=1)["malbec"]
+    alert = ask(50, of=own, currency="GBP", similar_wine_ids=[wine.pk for wine in (*dropped, kept)])
+    if has_other_search:
+        watch("malbec", 50)
+    emails()
+    send_list({**dict.fromkeys(dropped, 25), kept: 39, own: 40, malbec: 45})
+    let_email_wait()
+    send_list({dropped[0]: 60})
+    emails(*BEFORE_EMAILS)
+    fail_to_send()
+
+    edit(alert, similar_wine_ids=[kept.pk])
+    named = [line[:18] for email in emails() for line in lines(email) if line.startswith("Barolo")]
+    assert named == ["Barolo 2012 £39.00", "Barolo 2013 £40.00"]
+
+
+def test_the_unsent_email_about_an_unticked_wine_begins_no_cooldown(settings):
     settings.ALERT_COOLDOWN = timedelta(hours=6)
     dropped, own = list_vintages(2)
     alert = ask(50, of=own, currency="GBP", similar_wine_ids=[dropped.pk])
-    send_list({own: 40})
-    assert len(emails()) == 1
-    send_list({dropped: 25, own: 41})
-    stage()
+    emails()
+    send_list({dropped: 25})
+    let_email_wait()
 
     edit(alert, similar_wine_ids=[])
     assert emails() == []
+    send_list({own: 45})
+    assert [lines(email)[0][:18] for email in emails()] == ["Barolo 2001 £45.00"]
 
 
 @pytest.mark.django_db(transaction=True)
