@@ -25,17 +25,22 @@ def opened() -> Iterator[ExitStack]:
 
 @pytest.fixture
 def found() -> Callable[[], list[str]]:
-    """Returns the obstacles that the test has added to those of pytest."""
+    """Returns the harmful files that the test has added to those of pytest."""
+    before = Counter(start_method._find_files())
+    return lambda: sorted((Counter(start_method._find_files()) - before).elements())
 
-    def find() -> Counter[str]:
-        return Counter([*start_method._find_threads(), *start_method._find_files()])
 
-    before = find()
-    return lambda: sorted((find() - before).elements())
+def test_other_threads_are_named(opened: ExitStack) -> None:
+    done = threading.Event()
+    opened.callback(done.set)
+    threading.Thread(target=done.wait, name="refresher").start()
+    obstacles = start_method._find_threads()  # also has timers of earlier tests, which come and go
+    assert "the thread refresher" in obstacles
+    assert f"the thread {threading.current_thread().name}" not in obstacles
 
 
 @on_linux
-def test_connections_pipes_threads_and_files_with_a_position_are_named(
+def test_connections_pipes_and_files_with_a_position_are_named(
     found: Callable[[], list[str]], opened: ExitStack, tmp_path: Path
 ) -> None:
     port = opened.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
@@ -43,15 +48,11 @@ def test_connections_pipes_threads_and_files_with_a_position_are_named(
     opened.enter_context(closing(sqlite3.connect(tmp_path / "rates.db")))
     for end in os.pipe():
         opened.callback(os.close, end)
-    done = threading.Event()
-    opened.callback(done.set)
-    threading.Thread(target=done.wait, name="refresher").start()
     assert found() == [
         "a pipe",
         "a pipe",
         f"a socket to 127.0.0.1:{port}",
         f"the file {tmp_path / 'rates.db'}",
-        "the thread refresher",
     ]
     assert not os.get_blocking(connection.fileno()), "looking at it has changed nothing"
 
