@@ -15,6 +15,7 @@ RELEASES = [
     "ae1b4f3a",
     "7e3a12c6",
     "dd5524d2",
+    "39240695",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

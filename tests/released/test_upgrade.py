@@ -189,13 +189,15 @@ def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, re
         Listing.objects.exclude(wine=None).exclude(title__regex="In Bond|Duty Paid").values_list("pk", "wine")
     )
     readable = Listing.objects.exclude(title__endswith="Jeroboam")  # that can be three litres or more
-    waiting = list(readable.filter(wine=None, set_aside_at=None).values_list("pk", flat=True))
+    drafts = Listing.objects.filter(wine=None, title__endswith="(Copy)").in_bulk()
+    waiting = list(readable.filter(wine=None, set_aside_at=None).exclude(pk__in=drafts).values_list("pk", flat=True))
     assert bool(waiting) == (request.node.callspec.params["upgraded"] == "beb14174")
     run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
     load_schedule()["match-listings"].handler(run)
     assert names <= set(Wine.objects.values_list("pk", "name"))
     assert matched <= set(Listing.objects.values_list("pk", "wine"))
     assert Listing.objects.filter(pk__in=waiting, wine__offers__merchant=F("merchant")).count() == len(waiting)
+    assert not Listing.objects.filter(pk__in=drafts).exclude(wine=None).exists()
     assert not Wine.objects.filter(keys_version=0).exists()
 
 
@@ -864,3 +866,24 @@ def test_after_half_an_hour_without_its_list_only_the_price_with_a_known_rate_is
     set_clock(monkeypatch, timezone.now() + timedelta(minutes=31))
     run_job("due-sources")
     assert collect_emails() == [(INES, "$42")]
+
+
+@pytest.mark.parametrize("upgraded", ["39240695"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_eight_waiting_deliveries_give_six_emails_with_the_wines_of_its_edited_searches(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 8
+    while run_pending(delayed=True):
+        pass
+
+    sent = []
+    for email in mail.outbox:
+        more = re.search(r"and (\d+) more", email.subject)
+        sent.append((email.to[0], re.search(r"\$\d+", email.subject)[0], int(more[1]) if more else 0))
+    assert sorted(sent) == [
+        (ALICE, "$27", 0),
+        (CHARLIE, "$66", 0),
+        (JONAS, "$17", 13),
+        (JONAS, "$31", 2),
+        (MEI, "$11", 109),
+        (MEI, "$31", 2),
+    ]
