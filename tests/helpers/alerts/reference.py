@@ -145,6 +145,14 @@ class WineModel:
 
     def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
         """Returns the reason of an email that is due now, if there is one."""
+        reason = self.find_news(past, lowered, now)
+        if not reason or now < self.due_at:
+            return ""
+        self.hear(past, now)
+        return reason
+
+    def find_news(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
+        """Returns the reason of news that stands now, and sets when it is due. It stays until its owner hears it."""
         if self.due_at:
             lowered = list(past.in_stock.values())
         reason = self.notice(past, lowered, now)
@@ -154,12 +162,13 @@ class WineModel:
             return ""
         is_snoozed = self.alert.snoozed_until is not None and now < self.alert.snoozed_until
         self.due_at = self.alert.snoozed_until if is_snoozed else self._end_of_wait(reason, past, now)
-        if now < self.due_at:
-            return ""
+        return reason
+
+    def hear(self, past: Past, now: datetime) -> None:
+        """Lets the owner hear of the best offer."""
         self.news, self.due_at, self.known, self.is_met = "", None, past.offer, True
         self.emailed = past.offer
         self.emailed_at = self.heard_at = now
-        return reason
 
     def _end_of_wait(self, reason: str, past: Past, now: datetime) -> datetime:
         if self.emailed_at is None or (self.alert.kind != "back" and self.is_further_drop(past.best, past)):
@@ -217,10 +226,9 @@ class PriceModel(WineModel):
             return self.news
         return self._find_drop(past, lowered_to, now) if lowered_to else ""
 
-    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
-        reason = super().look(past, lowered, now)
-        self.was_outside &= not reason
-        return reason
+    def hear(self, past: Past, now: datetime) -> None:
+        super().hear(past, now)
+        self.was_outside = False
 
     def _find_arrival(self, past: Past, now: datetime) -> str:
         if self.known is None:
@@ -319,11 +327,9 @@ class StockModel(WineModel):
         self.is_met = not self.news
         return self.news
 
-    def look(self, past: Past, lowered: list[OfferChange], now: datetime) -> str:
-        reason = super().look(past, lowered, now)
-        if reason:
-            self.known_lapses = set()
-        return reason
+    def hear(self, past: Past, now: datetime) -> None:
+        super().hear(past, now)
+        self.known_lapses = set()
 
 
 @dataclass
