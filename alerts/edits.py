@@ -33,7 +33,7 @@ def start_anew(alert: Alert, *, kept_ids: Collection[str] = ()) -> None:
     """Outdates the alert's notifications and deletes its matches, except those about the wines with `kept_ids`."""
     run(DELETE_WAITING, [alert.pk, list(kept_ids)], keep_plan=False)
     current = Notification.objects.filter(alert=alert, is_outdated=False)
-    _outdate(current.exclude(vintage__in=kept_ids))
+    _update(current.exclude(vintage__in=kept_ids), is_outdated=True)
     AlertMatch.objects.filter(alert=alert).exclude(wine__in=kept_ids).delete()
 
 
@@ -55,11 +55,32 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
 def must_start_anew(before: Alert, after: Alert) -> bool:
     """Returns whether an alert's unsent news cannot follow a change of its vintages or similar wines."""
     for_email = Notification.objects.filter(WAITS_FOR_EMAIL, alert=before, is_outdated=False)
-    # An alert for one bottle remembers its last email itself, and one for several wines does so in their matches.
-    # Neither memory can take back an email of the other kind.
-    if before.has_matches != after.has_matches and for_email.exists():
-        return True
     return bool(_find_dropped_wines(before, after)) and _may_lack_wines(before, for_email)
+
+
+def move_memory_to_match(alert: Alert) -> None:
+    """Lets a match remember the wine of an alert for one bottle, which is gaining its first further wine."""
+    notifications = Notification.objects.filter(alert=alert)
+    price, currency = alert.last_notified_price, alert.currency
+    last_sent = notifications.filter(withdrawn=False).first()
+    if price and last_sent and last_sent.facts.original:
+        price, currency = last_sent.facts.original  # a match has it as its shop stated it
+
+    is_met = alert.state == Alert.State.FIRED or alert.known_offer_id  # a pause or a check replaces the state
+    memory = {
+        "state": AlertMatch.State.FIRED if is_met else AlertMatch.State.ARMED,
+        "price": price,
+        "currency": currency,
+        "last_notified_at": alert.last_notified_at,
+        "reported_at": alert.last_notified_at,
+        "highest_price": alert.highest_price,
+        "highest_currency": alert.highest_currency,
+        "recheck_at": alert.recheck_at,
+        "known_offer_id": alert.known_offer_id,
+    }
+    AlertMatch.objects.update_or_create(alert=alert, wine_id=alert.wine_id, defaults=memory)
+    Alert.objects.filter(pk=alert.pk).update(matched_email_at=alert.last_notified_at)
+    _update(notifications, is_found_wine=True)
 
 
 def drop_wines(before: Alert, after: Alert) -> None:
@@ -67,7 +88,7 @@ def drop_wines(before: Alert, after: Alert) -> None:
     dropped_ids = _find_dropped_wines(before, after)
     dropped = Notification.objects.filter(alert=before, vintage__in=dropped_ids)
     dropped.filter(report_after__isnull=False).delete()
-    _outdate(dropped)
+    _update(dropped, is_outdated=True)
     AlertMatch.objects.filter(alert=before, wine__in=dropped_ids).delete()
 
 
@@ -95,17 +116,17 @@ def _select_for_any_channel(alert: Alert) -> QuerySet[Notification]:
     return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert=alert, is_outdated=False)
 
 
-def _outdate(notifications: QuerySet[Notification]) -> None:
-    """Marks notifications as outdated.
+def _update(notifications: QuerySet[Notification], **columns: bool) -> None:
+    """Changes notifications that a worker may be sending.
 
-    A worker that sends them locks them in any order, and not their alert. If we waited for it while we held some of
+    The worker locks them in any order, and not their alert. If we waited for it while we held some of
     them, that could deadlock. So we try to get them all at once, and wait only after LOCK_TRIES.
     """
     for _ in range(LOCK_TRIES):
         if _lock_all_or_none(notifications):
             break
         time.sleep(LOCK_PAUSE_SECONDS)
-    notifications.update(is_outdated=True)
+    notifications.update(**columns)
 
 
 def _lock_all_or_none(notifications: QuerySet[Notification]) -> bool:

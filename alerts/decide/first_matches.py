@@ -1,7 +1,7 @@
 """Gives matches to an alert for several wines whose last email is remembered only in its own row.
 
-Its owner has added vintages to an alert for one bottle, or it was stored with one memory for all its wines. Without
-matches, it would report again what its owner knows. So the matches get the prices from before the batch.
+It has moved to the bottle of a pasted page, or was stored with one memory for all its wines. Without matches, it would
+report again what its owner knows. So the matches get the prices from before the batch.
 """
 
 from __future__ import annotations

@@ -102,6 +102,11 @@ class Alert(BaseMemory):
     similar_wine_ids = ArrayField(
         models.TextField(), null=True, blank=True, help_text="Other wines that its owner has ticked as the same."
     )
+    keeps_matches = models.BooleanField(
+        default=False,
+        db_default=False,
+        help_text="Whether its matches have outlasted an edit. They stay its memory, even if only one wine is left.",
+    )
     state = models.CharField(max_length=10, choices=State, default=State.PENDING)
     snoozed_until = models.DateTimeField(null=True, blank=True)
     snoozed_until_rise = models.BooleanField(default=False, db_default=False)
@@ -211,7 +216,7 @@ class Alert(BaseMemory):
     def has_matches(self) -> bool:
         """Returns whether it remembers each wine in an AlertMatch. Its own state and last email then sum them up."""
         has_several_wines = self.is_search or self.any_vintage or self.similar_wine_ids is not None
-        return self.kind == self.Kind.ANY or (self.target is not None and has_several_wines)
+        return self.kind == self.Kind.ANY or (self.target is not None and (has_several_wines or self.keeps_matches))
 
     def shopper(self, country: str) -> Shopper:
         """Returns what the alert asks of an offer, for an owner in this country."""

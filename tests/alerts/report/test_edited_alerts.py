@@ -23,6 +23,7 @@ from alerts.models import Alert, Digest, Notification, ReportDraft
 from alerts.report import drafts
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
+from jobs.email.transport import SENT
 from jobs.models import LoggedMessage
 from jobs.queue.message_log import find_messages
 from jobs.testing import run_pending
@@ -279,8 +280,8 @@ def test_an_alert_that_gains_a_cheaper_vintage_while_its_email_waits_reports_eac
     let_email_wait()
 
     edit(alert, any_vintage=True)
-    [email] = emails()
-    assert [line[:18] for line in lines(email)] == ["Barolo 2000 £25.00", "Barolo 2001 £40.00"]
+    named = [line[:18] for email in emails() for line in lines(email)]
+    assert sorted(named) == ["Barolo 2000 £25.00", "Barolo 2001 £40.00"]
 
 
 @pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
@@ -502,3 +503,30 @@ def test_the_weekly_digest_does_not_repeat_what_a_search_had_emailed_before_its_
     edit(alert, search=SavedSearch("malbec"))
     emails()
     assert list_weekly_lines() == ["Malbec 2000"]
+
+
+def test_an_alert_that_gains_its_first_further_wine_while_the_mail_server_takes_its_email_does_not_repeat_it():
+    _, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    emails()
+    send_list({own: 40})
+    let_email_wait()
+    [command] = find_messages([LoggedMessage.objects.get(body__has_key="notification_id").event_id])
+    assert email_handler.prepare([command]) != [None]
+
+    edit(alert, any_vintage=True)
+    email_handler.record([(command, SENT)])
+    assert emails() == []
+
+
+def test_an_alert_that_gains_its_first_further_wine_measures_a_drop_in_the_shops_currency():
+    _, own = list_vintages(2)
+    alert = ask(55, of=own, currency="EUR")
+    send_list({own: 40})
+    assert len(emails()) == 1
+
+    edit(alert, any_vintage=True)
+    set_rates(GBP="0.95")
+    for price, expected in ((39, 0), (38, 1)):
+        send_list({own: price})
+        assert len(emails()) == expected
