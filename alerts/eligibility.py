@@ -1,4 +1,4 @@
-"""Defines who gets emails and notifications. Matching and every delivery use them."""
+"""Defines who gets emails and notifications, and which news they still want. Matching and every sender use it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CONFIRMED_SQL = """EXISTS (
 
 
 def _condition(prefix: str, **lookups: object) -> Q:
-    """Builds a condition on a person. `prefix` leads from the queryset's model to the person, here and below."""
+    """Builds a condition on a person or an alert. `prefix` leads there from the queryset's model, here and below."""
     return Q(**{f"{prefix}__{path}" if prefix else path: value for path, value in lookups.items()})
 
 
@@ -48,14 +48,23 @@ def _can_be_emailed(prefix: str) -> Q:
     return has_confirmed_address(prefix) & _condition(prefix, is_active=True) & ~is_suppressed
 
 
+def is_on(now: datetime, prefix: str = "") -> Q:
+    """Selects alerts that are not paused, snoozed or deleted. Unsubscribing from an alert pauses it."""
+    is_awake = _condition(prefix, snoozed_until__isnull=True) | _condition(prefix, snoozed_until__lte=now)
+    is_awake &= _condition(prefix, snoozed_until_rise=False)
+    return is_awake & _condition(prefix, deleted_at__isnull=True) & ~_condition(prefix, state="paused")
+
+
 def is_still_wanted(now: datetime) -> Q:
-    """Selects notifications whose alert is still on and asks for them, and whose owner is still here."""
+    """Selects notifications whose alert is on, and which no edit has taken back. Every sender asks this."""
+    return is_on(now, "alert") & Q(is_outdated=False)
+
+
+def is_wanted_at_once(now: datetime) -> Q:
+    """Selects notifications for an email, push or webhook. Only a summary still has the news of an alert's last day."""
     owner = has_confirmed_address("alert__user") & Q(alert__user__is_active=True)
-    is_on = Q(alert__deleted_at__isnull=True) & ~Q(alert__state="paused")
-    not_snoozed = Q(alert__snoozed_until__isnull=True) | Q(alert__snoozed_until__lte=now)
-    not_snoozed &= Q(alert__snoozed_until_rise=False)
     not_expired = Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now)
-    return owner & is_on & not_snoozed & not_expired & Q(is_outdated=False)
+    return is_still_wanted(now) & owner & not_expired
 
 
 def with_owner(rows: QuerySet[Row], path: str) -> QuerySet[Row]:

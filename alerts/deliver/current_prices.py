@@ -70,7 +70,7 @@ class CurrentPrices:
         return target
 
     def is_current(self, notification: Notification) -> bool:
-        """Returns whether a notification's price is still current and no other offer is cheaper."""
+        """Returns whether a notification's price has not changed since, and no other offer is cheaper."""
         offers = self.wine(notification).offers
         price = self.at_todays_rate(notification)
         if not offers or offers[0].price < price:
@@ -79,6 +79,7 @@ class CurrentPrices:
             self._merchant_name(offer) == notification.merchant_name
             and (offer.wine_id, offer.key.terms) == (notification.wine_id, notification.facts.terms)
             and offer.price == price
+            and offer.occurred_at <= notification.occurred_at
             for offer in offers
         )
 

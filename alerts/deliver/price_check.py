@@ -17,7 +17,7 @@ from datetime import datetime
 
 import structlog
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import Q, QuerySet
 
 from alerts import labels
 from alerts.decide.engine import load_repeat_rules
@@ -25,6 +25,7 @@ from alerts.decide.inputs import OfferNow, WineMemory
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.deliver.current_prices import CurrentPrices, read_terms
+from alerts.eligibility import is_on, is_still_wanted
 from alerts.models import Alert, ChannelDelivery, Notification
 from jobs.lib.database import fetch_tuples, run
 from jobs.messages import dumps
@@ -85,13 +86,11 @@ def find_met(notifications: Sequence[Notification], *, now: datetime) -> list[No
     return met
 
 
-def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
-    """Withdraws those of the unsent notifications whose alert was edited, paused, snoozed or deleted."""
-    is_off = Q(alert__state=Alert.State.PAUSED) | Q(alert__deleted_at__isnull=False)
-    is_off |= Q(alert__snoozed_until__gt=now) | Q(is_outdated=True)
-    queued = Notification.objects.filter(is_off, pk__in=ids, state=Notification.State.QUEUED, open_attempts=0)
-    if rows := {row.pk: row for row in queued.select_related("alert")}:
-        _check_again(rows, by_email=True, now=now)
+def withdraw_unwanted(notifications: QuerySet[Notification], *, by_email: bool, now: datetime) -> None:
+    """Withdraws those that are no longer wanted, so that a resumed or restored alert finds their news again."""
+    unwanted = notifications.filter(~is_still_wanted(now), withdrawn=False)
+    if rows := unwanted.select_related("alert").in_bulk():
+        _check_again(rows, by_email=by_email, now=now)
 
 
 def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: datetime) -> dict[int, str]:
@@ -109,8 +108,10 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
         prices = CurrentPrices(checked, now)
         prices.load_past(checked)
         memories = _load_memories(checked)
+        off_ids = _find_off_alerts(checked, now)
         for row in checked:
-            check = _Check(row, memories[row.pk], deliveries[row.pk], later_ones[row], by_email, now, changes)
+            is_off = row.alert_id in off_ids
+            check = _Check(row, memories[row.pk], deliveries[row.pk], later_ones[row], is_off, by_email, now, changes)
             reason = check.decide(prices)
             if reason is None:
                 _copy_price(row, to=originals[row.pk])
@@ -156,6 +157,11 @@ def _lock_deliveries(notification_ids: Collection[int]) -> dict[int | None, list
     return by_notification
 
 
+def _find_off_alerts(notifications: Sequence[Notification], now: datetime) -> set[int]:
+    alerts = Alert.objects.filter(pk__in={row.alert_id for row in notifications})
+    return set(alerts.exclude(is_on(now)).values_list("pk", flat=True))
+
+
 def _copy_price(row: Notification, *, to: Notification) -> None:
     for name in PRICE_FIELDS:
         setattr(to, name, getattr(row, name))
@@ -186,6 +192,7 @@ class _Check:
     stored: WineMemory
     deliveries: Sequence[ChannelDelivery]
     later: Sequence[Notification]
+    is_off: bool
     by_email: bool
     now: datetime
     changes: PriceCheckChanges
@@ -193,19 +200,17 @@ class _Check:
     def decide(self, prices: CurrentPrices) -> str | None:
         """Returns why the notification is not sent, or None if it is sent. It then has the current price."""
         row = self.row
-        alert = self.row.alert
-        is_off = _is_off(alert, self.now)
         if self.later:
             if not self.was_sent and self.later[0].previous_at == row.created_at:
                 self._pass_previous_state_to(self.later[0])
-            return self._skip("" if is_off else labels.NEWER_PRICE_BY_THEN)
+            return self._skip("" if self.is_off else labels.NEWER_PRICE_BY_THEN)
         if row.is_outdated or self.stored.emailed_at is None:  # the owner has changed the alert, which is checked anew
             return self._skip("")
-        before = prices.memory_before(row)
-        if is_off:
-            return self._withdraw("", before)
-        if alert.snoozed_until_rise:
+        if row.alert.snoozed_until_rise:  # withdrawing would end the snooze
             return ""
+        before = prices.memory_before(row)
+        if self.is_off:
+            return self._withdraw("", before)
         return self._apply_alert_rule(prices, before)
 
     def _apply_alert_rule(self, prices: CurrentPrices, before: WineMemory) -> str | None:
@@ -279,12 +284,6 @@ class _Check:
         next_row.previous_at = self.row.previous_at
         next_row.offer = own._replace(last_original=before.last_original, highest=noted).to_json()
         self.changes.notifications[next_row.pk] = next_row
-
-
-def _is_off(alert: Alert, now: datetime) -> bool:
-    """Returns whether an alert is paused, snoozed or deleted. It is checked again when that ends."""
-    is_snoozed = alert.snoozed_until is not None and alert.snoozed_until > now
-    return is_snoozed or alert.state == Alert.State.PAUSED or alert.deleted_at is not None
 
 
 @dataclass

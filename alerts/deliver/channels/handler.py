@@ -34,8 +34,8 @@ from alerts.deliver.channels.retry import (
     DeliveryTimes,
     decide_next,
 )
-from alerts.deliver.price_check import PRICE_FIELDS, check_prices
-from alerts.eligibility import is_still_wanted, with_owner
+from alerts.deliver.price_check import PRICE_FIELDS, check_prices, withdraw_unwanted
+from alerts.eligibility import is_wanted_at_once, with_owner
 from alerts.events import delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
@@ -90,11 +90,14 @@ def prepare(messages: Sequence[Message]) -> list[Task | None]:
     """Returns what to send for each command, or None if it is no longer wanted, no longer true, or already sent."""
     ids = [message.number("channel_delivery_id") for message in messages]
     now = timezone.now()
-    wanted = Q(notification=None) | Q(notification__in=Notification.objects.filter(is_still_wanted(now)))
+    wanted = Q(notification=None) | Q(notification__in=Notification.objects.filter(is_wanted_at_once(now)))
     queued = ChannelDelivery.objects.filter(
         wanted, pk__in=ids, state=State.QUEUED, channel__off_at__isnull=True, channel__user__is_active=True
     ).select_related("channel", "notification__alert__wine", "notification__vintage")
     by_id = {delivery.pk: delivery for delivery in with_owner(queued, "channel__user")}
+    if left_out := set(ids) - by_id.keys():
+        notification_ids = ChannelDelivery.objects.filter(pk__in=left_out).values("notification")
+        withdraw_unwanted(Notification.objects.filter(pk__in=notification_ids), by_email=False, now=now)
     tasks: dict[int, Task] = {
         pk: result for pk, each in by_id.items() if (result := _result_without_attempt(each, now))
     }

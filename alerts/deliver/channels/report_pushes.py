@@ -14,8 +14,8 @@ from django.db import transaction
 from django.db.models import Q
 from django.db.models.functions import Coalesce
 
-from alerts.deliver.price_check import check_prices
-from alerts.eligibility import is_still_wanted
+from alerts.deliver.price_check import check_prices, withdraw_unwanted
+from alerts.eligibility import is_wanted_at_once
 from alerts.events import SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL, delivery_command
 from alerts.models import Channel, ChannelDelivery, Notification
 from alerts.report.counting import GroupSizes, count_unnamed
@@ -90,7 +90,9 @@ def _find_remaining(ids: Sequence[int], now: datetime) -> list[_Remaining]:
 
     Checks the prices of the first CHECKED_AT_ONCE. A later one is checked before a push names it.
     """
-    wanted = Notification.objects.filter(is_still_wanted(now), pk__in=ids, withdrawn=False)
+    of_report = Notification.objects.filter(pk__in=ids)
+    withdraw_unwanted(of_report, by_email=False, now=now)
+    wanted = of_report.filter(is_wanted_at_once(now), withdrawn=False)
     columns = wanted.values_list("pk", Coalesce("vintage", "alert__wine"), "wine_groups")
     rows = {row.id: row for row in map(_Remaining._make, columns)}
     wanted_ids = [pk for pk in ids if pk in rows]

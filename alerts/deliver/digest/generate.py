@@ -24,7 +24,7 @@ from alerts.deliver.digest import content
 from alerts.deliver.digest.news import WeeksNews, find_own_news
 from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_alerts_drops, find_close, load_fired_alerts
 from alerts.deliver.digest.surplus import Fenced, is_fresh_surplus, settle_surplus
-from alerts.eligibility import gets_alert_emails, gets_digests
+from alerts.eligibility import gets_alert_emails, gets_digests, is_on
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.messages import NewMessage
@@ -77,7 +77,7 @@ def make_digests(
             chunk = list(people.filter(pk__gt=week.done_to).values_list("pk", flat=True)[: settings.DIGEST_CHUNK])
             if not chunk:
                 return created
-            chunk = _shorten(chunk, _select_alerts(), owner="user")
+            chunk = _shorten(chunk, _select_alerts(now), owner="user")
             chunk = _shorten(chunk, _select_notifications(slot), owner="alert__user")
             users = list(people.filter(gets_digests(), pk__in=chunk).values_list("pk", flat=True))
             own_news = find_own_news(users, max_wines=ROWS_AT_ONCE, slot=slot)
@@ -98,8 +98,8 @@ def make_digests(
         progress(done, max(total, done), digests=created)
 
 
-def _select_alerts() -> QuerySet[Alert]:
-    return Alert.live.exclude(state=Alert.State.PAUSED).exclude(wine=None)
+def _select_alerts(now: datetime) -> QuerySet[Alert]:
+    return Alert.objects.filter(is_on(now)).exclude(wine=None)
 
 
 def _select_notifications(slot: datetime) -> QuerySet[Notification]:
@@ -127,7 +127,7 @@ def _create_digests(
     now: datetime,
 ) -> int:
     alerts: dict[int, list[Alert]] = defaultdict(list)
-    for alert in _select_alerts().filter(user__in=user_ids).select_related("wine").order_by("user_id", "pk"):
+    for alert in _select_alerts(now).filter(user__in=user_ids).select_related("wine").order_by("user_id", "pk"):
         alerts[alert.user_id].append(alert)
     every_alert = [alert for of_user in alerts.values() for alert in of_user]
     offers = AlertOffers(every_alert)
@@ -153,10 +153,10 @@ def run_daily(run: Run) -> None:
     """Creates the summaries of people who get them daily, at the first run from 8 AM of their day. Runs each hour.
 
     Their own time zones decide which day it is. On Mondays the weekly digest has the alerts of those who get it.
+    People who have changed to immediate emails get a last summary, if news was still waiting for one.
     """
-    daily = get_user_model().objects.filter(
-        gets_alert_emails(), email_preference__frequency=EmailPreference.Frequency.DAILY
-    )
+    frequencies = [EmailPreference.Frequency.DAILY, EmailPreference.Frequency.IMMEDIATE]
+    daily = get_user_model().objects.filter(gets_alert_emails(), email_preference__frequency__in=frequencies)
     completed = JobRun.objects.filter(job=run.job, outcome=SlotOutcome.RAN, scheduled_for__lt=run.scheduled_for)
     previous_slot = completed.aggregate(last=Max("scheduled_for"))["last"]
     zones: dict[date, list[str]] = defaultdict(list)

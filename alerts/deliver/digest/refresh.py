@@ -18,8 +18,9 @@ from django.db.models import Q, QuerySet
 from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content, surplus
 from alerts.deliver.digest.news import CurrentNews
-from alerts.deliver.price_check import check_prices, find_met
+from alerts.deliver.price_check import check_prices, find_met, withdraw_unwanted
 from alerts.deliver.same_offers import ReportedOffer, offer_of
+from alerts.eligibility import is_on, is_still_wanted
 from alerts.labels import chosen_price, describe_shop, name_with_size, price_history
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import find_drops, is_reduced
@@ -70,12 +71,11 @@ class _Today:
 
 
 def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -> dict[int, FiredAlerts]:
-    """Returns the alerts of these notifications that are still met, by user, with current prices."""
+    """Returns the alerts of these notifications that are still wanted and met, by user, with current prices."""
     # A collected notification with an open attempt may have been sent in another summary.
     available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
-    # An outdated one is left out. If it is collected, the price check does that, so that it does not wait for ever.
-    available = available.exclude(Q(is_outdated=True) & ~Q(state=COLLECTED))
-    rows, surplus_counts = surplus.load_first(available)
+    withdraw_unwanted(available.filter(state=COLLECTED), by_email=True, now=now)
+    rows, surplus_counts = surplus.load_first(available.filter(is_still_wanted(now)))
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     decided_prices = {row.pk: row.new_price for row in rows}
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
@@ -122,7 +122,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     weeks = {digest.pk: content.from_json(digest.facts) for digest in digests}
     user_ids = {digest.user_id for digest in digests}
     fired = load_fired_alerts(_select_notifications(weeks.values()), now=now)
-    today = _load_today(weeks.values(), user_ids)
+    today = _load_today(weeks.values(), user_ids, now)
 
     with_news = []
     for digest in sorted(digests, key=lambda each: (each.days, each.monday), reverse=True):
@@ -130,7 +130,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
         if week.notifications is not None:
             # After a downtime, several summaries of a person may wait. Only the first lists their alerts.
             of_person = fired.pop(digest.user_id, FiredAlerts())
-            week = _refresh_fired(week, digest, of_person)
+            week = _refresh_fired(week, digest, of_person, now)
         if week.is_news:
             digest.facts = content.to_json(week)
             with_news.append(digest)
@@ -148,13 +148,13 @@ def _select_notifications(weeks: Collection[content.Week]) -> QuerySet[Notificat
     return Notification.objects.filter(pk__in=ids)
 
 
-def _load_today(weeks: Collection[content.Week], user_ids: Collection[int]) -> _Today:
-    alerts = _load_named_alerts(weeks, user_ids)
+def _load_today(weeks: Collection[content.Week], user_ids: Collection[int], now: datetime) -> _Today:
+    alerts = _load_named_alerts(weeks, user_ids, now)
     return _Today(alerts, AlertOffers(alerts.values()), CurrentNews(weeks, user_ids))
 
 
-def _load_named_alerts(weeks: Collection[content.Week], user_ids: Collection[int]) -> dict[int, Alert]:
-    """Returns the alerts of the weeks' near targets and drops, by id. Leaves out deleted ones."""
+def _load_named_alerts(weeks: Collection[content.Week], user_ids: Collection[int], now: datetime) -> dict[int, Alert]:
+    """Returns the alerts of the weeks' near targets and drops, by id. Leaves out those that are off."""
     alert_ids: set[int | None] = set()
     for week in weeks:
         alert_ids.update(line.alert_id for line in week.close)
@@ -163,7 +163,8 @@ def _load_named_alerts(weeks: Collection[content.Week], user_ids: Collection[int
         return {}
 
     is_named = Q(pk__in=alert_ids) | Q(wine__in=_find_wines_of_older_drops(weeks))
-    return Alert.live.filter(user__in=user_ids).filter(is_named).select_related("wine").order_by("pk").in_bulk()
+    named = Alert.objects.filter(is_on(now), is_named, user__in=user_ids)
+    return named.select_related("wine").order_by("pk").in_bulk()
 
 
 def _refresh_prices(week: content.Week, user_id: int, today: _Today, *, now: datetime) -> content.Week:
@@ -215,16 +216,16 @@ def _refresh_close(week: content.Week, today: _Today) -> content.Week:
     return replace(week, close=sorted(close, key=lambda line: line.percent))
 
 
-def _refresh_fired(week: content.Week, digest: Digest, fired: FiredAlerts) -> content.Week:
+def _refresh_fired(week: content.Week, digest: Digest, fired: FiredAlerts, now: datetime) -> content.Week:
     """Lists the alerts that are still met. If it lists none, it leaves the week's surplus to the next summary."""
     is_daily = digest.days == 1
     if is_daily and not fired.is_only_email:  # it would only repeat other emails
         fired = FiredAlerts()
 
     if week.surplus_count and not fired.alerts:
-        surplus.collect_again(digest)
-    elif week.surplus_count and _select_notifications([week]).filter(is_outdated=True).exists():
-        week = replace(week, surplus_count=surplus.count_again(digest, listed_ids=fired.notifications))
+        surplus.collect_again(digest, now=now)
+    elif week.surplus_count and surplus.has_unwanted(digest, _select_notifications([week]), now=now):
+        week = replace(week, surplus_count=surplus.count_again(digest, listed_ids=fired.notifications, now=now))
     return fired.add_to(week)
 
 

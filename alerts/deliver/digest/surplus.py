@@ -11,7 +11,8 @@ from django.db.models import Count, Exists, OuterRef, Q, QuerySet, Window
 from django.db.models.functions import Coalesce, RowNumber
 from django.utils import timezone
 
-from alerts.deliver.price_check import check_prices
+from alerts.deliver.price_check import check_prices, withdraw_unwanted
+from alerts.eligibility import is_still_wanted
 from alerts.models import Alert, AlertMatch, Digest, Notification
 
 State = Notification.State
@@ -54,7 +55,8 @@ def settle_surplus(notifications: QuerySet[Notification], fenced: Fenced) -> Non
 def _settle_chunk(ids: list[int], *, room: int, now: datetime) -> int:
     """Keeps as many of those that still hold as there is room for, and returns their number."""
     collected = Notification.objects.filter(state=State.COLLECTED, open_attempts=0)
-    rows = _with_wines(collected).in_bulk(ids)
+    withdraw_unwanted(collected.filter(pk__in=ids), by_email=True, now=now)
+    rows = _with_wines(collected.filter(is_still_wanted(now))).in_bulk(ids)
     ended = check_prices(rows.values(), by_email=True, now=now)
     holding_ids = [pk for pk in ids if pk in rows and pk not in ended]
     collected.filter(pk__in=holding_ids[room:]).update(state=State.UNWANTED, unsent_reason=ONLY_COUNTED, settled_at=now)
@@ -66,18 +68,27 @@ def is_fresh_surplus(now: datetime) -> Q:
     return Q(unsent_reason=ONLY_COUNTED, settled_at__gt=now - LONGEST_RUN)
 
 
-def collect_again(digest: Digest) -> None:
+def collect_again(digest: Digest, *, now: datetime) -> None:
     """Lets the next summary take the surplus of this one, all of whose own wines have ended before it was sent."""
-    settled = Notification.objects.filter(is_fresh_surplus(digest.created_at), alert__user=digest.user_id)
-    ids = list(_in_turns(settled.filter(_is_still_met())).values_list("pk", flat=True)[:NOTIFICATIONS_PER_SUMMARY])
+    holding = _select_surplus(digest).filter(is_still_wanted(now), _is_still_met())
+    ids = list(_in_turns(holding).values_list("pk", flat=True)[:NOTIFICATIONS_PER_SUMMARY])
     Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, unsent_reason="")
 
 
-def count_again(digest: Digest, *, listed_ids: Collection[int]) -> int:
-    """Returns the number of wines in this summary's surplus, after one of its alerts has been edited."""
-    settled = Notification.objects.filter(is_fresh_surplus(digest.created_at), alert__user=digest.user_id)
+def has_unwanted(digest: Digest, listed: QuerySet[Notification], *, now: datetime) -> bool:
+    """Returns whether a summary lists or counts news that is no longer wanted."""
+    return any(rows.exclude(is_still_wanted(now)).exists() for rows in (listed, _select_surplus(digest)))
+
+
+def count_again(digest: Digest, *, listed_ids: Collection[int], now: datetime) -> int:
+    """Returns the number of wines in this summary's surplus, after one of its alerts was edited or turned off."""
+    holding = _select_surplus(digest).filter(is_still_wanted(now), _is_still_met())
     listed = Notification.objects.filter(pk__in=listed_ids)
-    return len(_list_wine_ids(settled.filter(_is_still_met())) - _list_wine_ids(listed))
+    return len(_list_wine_ids(holding) - _list_wine_ids(listed))
+
+
+def _select_surplus(digest: Digest) -> QuerySet[Notification]:
+    return Notification.objects.filter(is_fresh_surplus(digest.created_at), alert__user=digest.user_id)
 
 
 def _list_wine_ids(notifications: QuerySet[Notification]) -> set[str]:
@@ -88,8 +99,7 @@ def _is_still_met() -> Q:
     """Selects the notifications whose wine met its alert when it was last matched. That needs no prices."""
     wine = Coalesce(OuterRef("vintage"), OuterRef("alert__wine"))
     match = AlertMatch.objects.filter(alert=OuterRef("alert"), wine=wine, state=AlertMatch.State.FIRED)
-    is_met = Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
-    return is_met & Q(is_outdated=False)
+    return Q(Exists(match)) | Q(is_found_wine=False, alert__state=Alert.State.FIRED)
 
 
 def _find_people_with_surplus(notifications: QuerySet[Notification]) -> list[int]:

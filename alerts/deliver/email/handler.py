@@ -23,8 +23,8 @@ from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.email import suppressions
 from alerts.deliver.email.compose import compose
 from alerts.deliver.email.found_wines import compose_found_wines, count_wines
-from alerts.deliver.price_check import check_prices, withdraw_turned_off
-from alerts.eligibility import gets_alert_emails, gets_summaries, is_still_wanted, with_owner
+from alerts.deliver.price_check import check_prices, withdraw_unwanted
+from alerts.eligibility import gets_alert_emails, gets_summaries, is_wanted_at_once, with_owner
 from alerts.models import Digest, Notification, Suppression
 from jobs.email.transport import REFUSED, SENT
 from jobs.errors import PermanentError
@@ -46,9 +46,10 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     to_send = {pk: row for pk, row in wanted.items() if pk not in no_longer_true}
     to_send |= _load_rest_of_repeated_emails(commands, to_send)
 
-    turned_off = set(ids) - to_send.keys() - no_longer_true.keys()
-    if turned_off:  # they must not count as sent with the rest of their email
-        withdraw_turned_off(sorted(turned_off), now=now)
+    left_out = set(ids) - to_send.keys() - no_longer_true.keys()
+    if left_out:  # they must not count as sent with the rest of their email
+        unsent = Notification.objects.filter(pk__in=left_out, state=State.QUEUED, open_attempts=0)
+        withdraw_unwanted(unsent, by_email=True, now=now)
 
     begin_attempts(to_send.values())
     return _compose_each(commands, to_send)
@@ -57,7 +58,7 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
 def _load_wanted(ids: Sequence[int], now: datetime) -> dict[int, Notification]:
     """Returns the notifications whose alert is still on, and whose owner still gets an email for each."""
     wanted = Notification.objects.filter(
-        is_still_wanted(now), gets_alert_emails("alert__user"), ~gets_summaries("alert__user"), pk__in=ids
+        is_wanted_at_once(now), gets_alert_emails("alert__user"), ~gets_summaries("alert__user"), pk__in=ids
     )
     return _load(wanted)
 
@@ -122,7 +123,7 @@ def _leave_for_summaries(unsent: Sequence[int]) -> None:
     """Marks those notifications whose owners get a summary instead of single emails."""
     now = timezone.now()
     queued = Notification.objects.filter(pk__in=unsent, state=State.QUEUED)
-    collected = queued.filter(is_still_wanted(now), gets_alert_emails("alert__user"), gets_summaries("alert__user"))
+    collected = queued.filter(gets_alert_emails("alert__user"), gets_summaries("alert__user"))
     ids = list(collected.values_list("pk", flat=True))
     Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, settled_at=now)
 

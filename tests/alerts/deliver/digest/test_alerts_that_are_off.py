@@ -1,0 +1,124 @@
+"""A summary neither names nor counts an alert that is off. What it has left out comes once the alert is on again."""
+
+from datetime import timedelta
+from functools import partial
+
+import pytest
+from django.core import mail
+from django.utils import timezone
+
+from alerts import services
+from alerts.deliver.digest import generate, surplus
+from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe
+from alerts.models import Alert, Digest, Notification
+from jobs.testing import run_pending
+from tests.helpers.alerts import digests
+from tests.helpers.alerts.market import ask, set_rates
+from tests.helpers.alerts.summaries import subscriber
+from tests.helpers.searches.shops import bottle, emails, send_list, watch
+
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
+
+
+def snooze(alert, *, period):
+    action = partial(services.apply_snooze, period=period)
+    assert services.apply_to_alerts(user_id=alert.user_id, ids=[alert.pk], action=action, now=timezone.now())
+
+
+TURN_OFF = {
+    "paused": lambda alert: services.pause(alert=alert, now=timezone.now()),
+    "snoozed": partial(snooze, period=timedelta(days=1)),
+    "snoozed until a rise": partial(snooze, period=None),
+    "deleted": lambda alert: services.delete_alert(alert=alert, now=timezone.now()),
+    "unsubscribed": lambda alert: unsubscribe(request_for(Scope.ALERT, alert.user, alert), now=timezone.now()),
+}
+
+
+def turn_on(alert):
+    if not services.restore(user_id=alert.user_id, ids=[alert.pk], now=timezone.now()):
+        services.resume(alert=alert, now=timezone.now())
+
+
+@pytest.fixture(autouse=True)
+def alice(db):
+    set_rates()
+    return subscriber("daily")
+
+
+def write_summary(alice, *, in_days=0):
+    assert emails() == []
+    generate.settle_surplus(Notification.objects.all(), digests.fenced)
+    with digests.fenced():
+        now = timezone.now()
+        generate.create_summaries([alice.pk], day=now.date() + timedelta(days=in_days), now=now)
+
+
+def read_summaries():
+    """Returns which of the two wines each summary names."""
+    run_pending("digest-delivery")
+    sent, mail.outbox = mail.outbox, []
+    return [[name for name in ("Barolo", "Chablis") if name in email.body] for email in sent]
+
+
+def ask_for_both(*, price):
+    alerts = [ask(50, of=bottle(name), currency="GBP") for name in ("Barolo", "Chablis")]
+    send_list({alert.wine: price for alert in alerts})
+    assert emails() == []
+    return alerts
+
+
+@pytest.mark.parametrize("is_written", [False, True])
+@pytest.mark.parametrize("how", TURN_OFF)
+def test_a_summary_leaves_out_an_alert_that_is_off_and_tells_its_news_once_it_is_on(alice, how, is_written):
+    barolo, _ = ask_for_both(price=45)
+    if is_written:
+        write_summary(alice)
+    TURN_OFF[how](barolo)
+    write_summary(alice)
+    assert read_summaries() == [["Chablis"]]
+
+    turn_on(barolo)
+    for in_days in (1, 2):
+        write_summary(alice, in_days=in_days)
+    assert read_summaries() == [["Barolo"]]
+
+
+def test_a_summary_still_has_the_news_of_an_alerts_last_day(alice):
+    ask_for_both(price=45)
+    Alert.objects.update(expires_at=timezone.now())
+    write_summary(alice)
+    assert read_summaries() == [["Barolo", "Chablis"]]
+
+
+@pytest.mark.parametrize("is_written", [False, True])
+@pytest.mark.parametrize("how", ["snoozed", "deleted"])
+def test_a_weekly_summary_has_no_near_target_of_an_alert_that_is_off(how, is_written):
+    barolo, _ = ask_for_both(price=52)
+    later = timezone.now() + timedelta(minutes=1)
+    if is_written:
+        digests.make(slot=later, now=later)
+    TURN_OFF[how](barolo)
+    digests.make(slot=later, now=later)
+    run_pending("digest-delivery")
+    assert [line["name"] for line in Digest.objects.get().facts["close"]] == ["Chablis 2019"]
+
+
+@pytest.mark.parametrize("room", [1, 4])
+@pytest.mark.parametrize("is_written", [False, True])
+@pytest.mark.parametrize("how", ["paused", "deleted"])
+def test_a_long_summary_does_not_count_the_wines_of_a_search_that_is_off(alice, monkeypatch, how, is_written, room):
+    monkeypatch.setattr(surplus, "NOTIFICATIONS_PER_SUMMARY", room)
+    chablis = watch("chablis", 50)
+    watch("barolo", 50)
+    emails()
+    prices = {bottle("Barolo", 2000 + number): 25 for number in range(5)}
+    send_list(prices | {bottle("Chablis", 2000 + number): 40 for number in range(6)})
+    if is_written:
+        write_summary(alice)
+        assert Digest.objects.get().facts["fired_count"] == 11
+    assert emails() == []
+
+    TURN_OFF[how](chablis)
+    write_summary(alice)
+    assert read_summaries() == [["Barolo"]]
+    assert Digest.objects.get().facts["fired_count"] == 5
