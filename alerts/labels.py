@@ -92,6 +92,7 @@ WINE_RETIRED = "This wine is no longer listed, so you can’t create an alert fo
 NO_PRICE_TO_COMPARE = "There is no price to compare with right now. Enter your price instead."
 TOO_MANY_ALERTS = "You have {limit:,} alerts, which is the maximum. Delete one first."
 TOO_MANY_SEARCHES = "You can have alerts for at most {limit:,} searches. Delete one first."
+LONG_SEARCH = "This search is too long: we would ignore “{ignored}”. Shorten it, or split it into several alerts."
 EMPTY_SEARCH = "This alert would cover every wine. Enter a wine, a producer, a region or a price."
 UNCLEAR_SEARCH_CURRENCY = "Several currencies are written “{sign}”. Enter the amount under “Your price” instead."
 ALREADY_EXISTS = "You already have this alert."

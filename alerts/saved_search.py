@@ -12,7 +12,7 @@ from pricing.names.display_names import with_producer
 from pricing.names.titles import clean_title
 from pricing.search import keywords
 from pricing.search.keywords import TAG_MARK, SearchTerm, TermRole
-from pricing.search.syntax import ParsedSearch, parse_search, without_operators
+from pricing.search.syntax import ParsedSearch, find_ignored, parse_search, without_operators
 from pricing.text import one_line
 
 EVERY_WINE = f"!'{TAG_MARK}'"  # a tsquery: no document has this lexeme
@@ -78,6 +78,11 @@ class SavedSearch:
     @property
     def _parsed(self) -> ParsedSearch:
         return ParsedSearch.of(self.wish.search_terms) if self.wish else parse_search(self.text)
+
+    @property
+    def ignored_words(self) -> str:
+        """Returns the words that do not count, because the text is too long. A wish is read as a wine's name."""
+        return "" if self.wish else find_ignored(self.text)
 
     @property
     def is_empty(self) -> bool:

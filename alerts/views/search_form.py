@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from django import forms
+from django.template.defaultfilters import truncatechars
 
 from alerts import labels
 from alerts.models import Alert
@@ -67,6 +68,8 @@ class SearchAlertForm(BaseAlertForm):
             self.add_error("target", pricing_labels.PRICE_RANGE_REVERSED)
         if not self.errors and self.saved_search().is_empty and not data["target"]:
             self.add_error("q", labels.EMPTY_SEARCH)
+        if not self.errors and (ignored := self.saved_search().ignored_words):
+            self.add_error("q", labels.LONG_SEARCH.format(ignored=truncatechars(ignored, 200)))
         return data
 
     def _apply_limit(self, limit: PriceLimit) -> None:

@@ -18,7 +18,7 @@ from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.vocabulary import WordKind
 from pricing.search.adjectives import PLACE_ADJECTIVES
 
-MAX_SEARCH_LENGTH = 500
+MAX_SEARCH_LENGTH = 1_000  # as much as a search box takes, into which people also paste addresses
 MAX_TERMS = 24
 NAME_MARK, TAG_MARK = "=", "#"  # no word can contain them
 NICKNAMES = {"claret": ("red", "Bordeaux"), "bubbly": ("sparkling",), "fizz": ("sparkling",)}
@@ -102,15 +102,24 @@ class SearchTerm:
 
 def read_search(search: str) -> list[SearchTerm]:
     """Returns the terms of a search, up to its limits. A last letter begins a word, as in “dom p”."""
-    search = search[:MAX_SEARCH_LENGTH]
-    if _SPACED_BARCODE.fullmatch(spaced := text.fold(search).strip()) and not all(map(_is_vintage, spaced.split())):
-        search = spaced.replace(" ", "")
-    terms = list(dict.fromkeys(read_terms(search)))[:MAX_TERMS]
+    terms = _read_distinct_terms(search)[:MAX_TERMS]
     if any(term.role is TermRole.CODE for term in terms):
         return [term for term in terms if term.words not in {("lwin",), ("ean",), ("gtin",), ("upc",)}]
     if len(terms) > 1 and len(letter := terms[-1].typed) == 1 and letter.isalpha():
         terms[-1] = SearchTerm((letter,), TermRole.DETAIL, may_be_prefix=True)
     return terms
+
+
+def list_surplus_terms(search: str) -> list[SearchTerm]:
+    """Returns the terms that `read_search` leaves out."""
+    return _read_distinct_terms(search)[MAX_TERMS:]
+
+
+def _read_distinct_terms(search: str) -> list[SearchTerm]:
+    search = search[:MAX_SEARCH_LENGTH]
+    if _SPACED_BARCODE.fullmatch(spaced := text.fold(search).strip()) and not all(map(_is_vintage, spaced.split())):
+        search = spaced.replace(" ", "")
+    return list(dict.fromkeys(read_terms(search)))
 
 
 def read_terms(title: str) -> Iterator[SearchTerm]:

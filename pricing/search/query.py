@@ -27,7 +27,7 @@ from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
 from pricing.search.same_producer import keep_same_producer
 from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling
-from pricing.search.syntax import ParsedSearch, parse_search
+from pricing.search.syntax import ParsedSearch, find_ignored, parse_search
 from pricing.text import fold
 from pricing.times import WEEK
 
@@ -77,6 +77,7 @@ class SearchResults:
     `corrected` is the text after a spelling correction. `missing_vintage` was in the text, and only others were found.
     If `is_partial`, no wine has all words. `price_limit` was in the text. `explanation` says how we read the text.
     `similar_ids` follow a few results: another shop may sell the same wine under another name.
+    `ignored` has the words that we have not read, because the text is too long.
     `is_narrow`: the search asks for a vintage, size, price, shop or news, so other members of a family may not match.
     """
 
@@ -90,6 +91,7 @@ class SearchResults:
     similar_ids: tuple[str, ...] = ()
     is_narrow: bool = False
     explanation: str = ""
+    ignored: str = ""
 
     @property
     def exceeds_max_count(self) -> bool:
@@ -99,10 +101,20 @@ class SearchResults:
 def find(query: Query, *, after: str = "") -> SearchResults:
     """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25."""
     limit, search = _read(query.text)
-    if limit is None:
-        only_punctuation = query.text and not search.terms
-        return SearchResults([], "", 0) if only_punctuation else _find_best(query, search, after)
-    return replace(_find_best(_apply_limit(query, limit), search, after), price_limit=limit)
+    if limit:
+        results = _find_best(_apply_limit(query, limit), search, after)
+    elif query.text and not search.terms:  # only punctuation
+        results = SearchResults([], "", 0)
+    else:
+        results = _find_best(query, search, after)
+    ignored = find_ignored_words(query.text, display_currency.shown_currency())
+    return replace(results, price_limit=limit, ignored=ignored)
+
+
+def find_ignored_words(text: str, currency: str) -> str:
+    """Returns what we do not read of a text that is too long, or "". `currency` is the reader's."""
+    _, words = split_price_limit(text, currency)
+    return f"{find_ignored(words)} {text[MAX_SEARCH_LENGTH:]}".strip()
 
 
 def _read(text: str) -> tuple[PriceLimit | None, ParsedSearch]:

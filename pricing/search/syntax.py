@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from enum import Enum, auto
+from enum import Enum
 from itertools import islice, takewhile
 from typing import NamedTuple
 
@@ -17,6 +17,7 @@ from pricing.names.vocabulary import WordKind
 from pricing.search import keywords
 from pricing.search.keywords import MAX_SEARCH_LENGTH, MAX_TERMS, YEAR, SearchTerm, TermRole, read_search
 
+MAX_TOKENS = 2 * MAX_TERMS  # phrases and operators
 MAX_SHORT_RANGE = 30  # years: “2015-75 cl” is none
 # The kinds of terms that describe a wine. All others may be part of a name.
 KINDS_BY_MEANING = {
@@ -76,8 +77,8 @@ class ParsedSearch:
 
 
 class Operator(Enum):
-    OR = auto()
-    MINUS = auto()
+    OR = "or "
+    MINUS = "-"
 
 
 class Phrase(NamedTuple):
@@ -85,15 +86,16 @@ class Phrase(NamedTuple):
 
     terms: list[SearchTerm]
     attached: int
+    typed: str
 
 
 def parse_search(search: str) -> ParsedSearch:
-    """Leaves out an operator that has nothing to apply to."""
-    search = " ".join(search[:MAX_SEARCH_LENGTH].split())
+    """Leaves out an operator that has nothing to apply to, and what `find_ignored` returns."""
+    search = _tidy(search)
     alternatives: list[list[SearchTerm]] = []
     excluded: list[list[SearchTerm]] = []
     operator = None
-    for token in islice(_read_tokens(search), 2 * MAX_TERMS):
+    for token in islice(_read_tokens(search), MAX_TOKENS):
         if isinstance(token, Operator):
             operator = token
             continue
@@ -109,12 +111,34 @@ def parse_search(search: str) -> ParsedSearch:
     return parsed if parsed.has_operators else ParsedSearch.of(read_search(search))
 
 
+def find_ignored(search: str) -> str:
+    """Returns the words that `parse_search` leaves out because a search is too long, or ""."""
+    if not parse_search(search).has_operators:
+        return _join(keywords.list_surplus_terms(search))
+
+    tokens = list(_read_tokens(_tidy(search)))
+    read, unread = tokens[:MAX_TOKENS], tokens[MAX_TOKENS:]
+    if unread and read[-1] is Operator.MINUS:
+        unread.insert(0, Operator.MINUS)
+    surplus = [_join(keywords.list_surplus_terms(token.typed)) for token in read if isinstance(token, Phrase)]
+    end = "".join(token.value if isinstance(token, Operator) else f"{token.typed} " for token in unread)
+    return " ".join(filter(None, (*surplus, end.strip())))
+
+
+def _tidy(search: str) -> str:
+    return " ".join(search[:MAX_SEARCH_LENGTH].split())
+
+
+def _join(terms: Sequence[SearchTerm]) -> str:
+    return " ".join(term.typed for term in terms)
+
+
 def without_operators(text: str) -> str:
     """Returns a search for all words of a text, such as the name “For Love or Money”."""
     if not parse_search(text).has_operators:
         return text
     terms = read_search(text)
-    words = " ".join(term.typed for term in terms)
+    words = _join(terms)
     return words if parse_search(words) == ParsedSearch.of(terms) else f'"{words}"'
 
 
@@ -138,13 +162,13 @@ def _read_token(found: re.Match[str]) -> Operator | Phrase | None:
     if years := found["range"] or found["between"]:
         return _read_range(years)
     terms = read_search(found["quoted"])
-    return Phrase(terms, attached=len(terms)) if terms else None
+    return Phrase(terms, attached=len(terms), typed=found["quoted"]) if terms else None
 
 
 def _read_words(words: str) -> Iterator[Phrase]:
     if terms := read_search(words):
         first_word = words.split(maxsplit=1)[0]
-        yield Phrase(terms, attached=max(len(read_search(first_word)), 1))
+        yield Phrase(terms, attached=max(len(read_search(first_word)), 1), typed=words.strip())
 
 
 def _read_range(years: str) -> Phrase | None:
@@ -155,7 +179,8 @@ def _read_range(years: str) -> Phrase | None:
             return None
     start, end = sorted((start, end))
     vintages = tuple(SearchTerm((str(year),), TermRole.VINTAGE) for year in range(start, end + 1))
-    return Phrase([SearchTerm((str(start), "to", str(end)), TermRole.VINTAGE, choices=vintages)], attached=1)
+    term = SearchTerm((str(start), "to", str(end)), TermRole.VINTAGE, choices=vintages)
+    return Phrase([term], attached=1, typed=years)
 
 
 def _count_excluded(phrase: Phrase) -> int:

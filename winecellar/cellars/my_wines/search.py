@@ -16,7 +16,7 @@ from pricing.names.vocabulary import spell
 from pricing.search.explanation import explain
 from pricing.search.keywords import SearchTerm, TermRole, read_search, required
 from pricing.search.price_limits import PriceLimit
-from pricing.search.query import correct_spelling, split_price_limit
+from pricing.search.query import correct_spelling, find_ignored_words, split_price_limit
 from pricing.search.syntax import ParsedSearch, parse_search
 from winecellar.cellars.matching.fact_rules import OWN_MARK, read_own_words
 from winecellar.cellars.models import Author, Cellar, RowFacts
@@ -32,7 +32,8 @@ BIN = re.compile(r"[a-z][0-9]+")
 class FoundRows:
     """The rows that match, and how we have read the text. The caller applies the `price_limit`.
 
-    `corrected` is the text after a spelling correction. If `is_partial`, no row has all words.
+    `corrected` is the text after a spelling correction. If `is_partial`, no row has all words. `ignored` has the
+    words that we have not read, because the text is too long.
     """
 
     rows: QuerySet[RowFacts]
@@ -40,6 +41,7 @@ class FoundRows:
     price_limit: PriceLimit | None = None
     corrected: str = ""
     is_partial: bool = False
+    ignored: str = ""
 
     @property
     def explanation(self) -> str:
@@ -62,6 +64,9 @@ class CellarSearch:
 
     def find(self, text: str, *, among: QuerySet[RowFacts]) -> FoundRows:
         """Tries the words as typed, then corrected, then only some of them: 1 query if they match as typed."""
+        return replace(self._find(text, among), ignored=find_ignored_words(text, self._cellar.currency))
+
+    def _find(self, text: str, among: QuerySet[RowFacts]) -> FoundRows:
         limit, search = self._read(text)
         if not search.terms:
             only_punctuation = text and not limit
