@@ -18,9 +18,10 @@ Two more cannot happen here: an edit beside a stalled worker, and restoring a se
 
 from collections import Counter
 from copy import copy
-from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from datetime import datetime
 
+from tests.helpers.alerts.person.checks import check_missed, check_repeats, check_truth
+from tests.helpers.alerts.person.watches import Unsent, Watch
 from tests.helpers.alerts.person.words import (
     DAILY,
     EMAIL,
@@ -33,61 +34,9 @@ from tests.helpers.alerts.person.words import (
     WEEKLY,
     PersonsAlert,
     Received,
+    count_wines,
 )
 from tests.helpers.alerts.reference import WEEK, OfferChange, Past, PriceModel
-
-
-@dataclass
-class Unsent:
-    """News that one way has yet to tell.
-
-    `unaware` has not heard it, after another way has told it. Without `is_owed`, this way may leave it out.
-    """
-
-    unaware: PriceModel | None = None
-    stands: bool = True
-    is_owed: bool = True
-    news_count: int = 0  # that other ways have told
-    is_collected: bool = False  # for a summary
-    is_in_summary: bool = False  # that waits for the mail server
-
-
-@dataclass(eq=False)
-class Watch:
-    """What a person has heard of one wine from one alert.
-
-    The wait between two emails begins when we find the news, so it may end earlier by as much as that `was_late`.
-    In `doubt`, a message only has to be true: after COUNTED, or if it is UNCLEAR which alert a message has told.
-    """
-
-    alert: PersonsAlert
-    wine: str
-    model: PriceModel | None = None  # from its first look
-    has_news: bool = False
-    found_at: datetime | None = None
-    was_late: timedelta = timedelta(0)
-    unsent: dict[str, Unsent] = field(default_factory=dict)
-    is_only_counted: bool = False  # by a push, and no message has named its last news
-    doubt: str = ""
-
-    def may_be_due(self, now: datetime) -> bool:
-        return self.has_news and self.model.due_at - self.was_late <= now
-
-    def is_due(self, now: datetime) -> bool:
-        return self.has_news and self.model.due_at <= now
-
-    def may_tell(self, way: str, now: datetime) -> bool:
-        if not self.alert.is_on(now):
-            return False
-        unsent = self.unsent.get(way)
-        is_behind = unsent is not None and unsent.unaware is not None and unsent.stands
-        return bool(self.doubt) or is_behind or self.may_be_due(now)
-
-    def must_tell(self, way: str, now: datetime) -> bool:
-        unsent = self.unsent.get(way)
-        if unsent is None or not unsent.is_owed or self.doubt or not self.alert.is_on(now):
-            return False
-        return self.is_due(now) or (unsent.unaware is not None and unsent.stands)
 
 
 class ExpectedPerson:
@@ -96,7 +45,7 @@ class ExpectedPerson:
         self.frequency, self.wants_weekly = IMMEDIATE, True
         self.changes: dict[str, list[tuple[datetime, OfferChange]]] = {wine: [] for wine in VINTAGES}
         self.watches: list[Watch] = []
-        self.seen = Counter()  # for the report of a run
+        self.seen = Counter()  # the kinds of messages, and of doubts
 
     # --- What shops and the person do ---
 
@@ -222,13 +171,15 @@ class ExpectedPerson:
     def receive(self, messages: list[Received], now: datetime) -> None:
         """Checks all that has come since the workers last caught up."""
         self.seen.update(message.kind for message in messages)
+        on = [watch for watch in self.watches if watch.alert.is_on(now)]
+        prices = {wine: self.price(wine) for wine in VINTAGES}
         told = {}
         for way in self.ways:
             of_way = [message for message in messages if message.way == way]
             for message in of_way:
-                self._check_truth(message, now)
-            self._check_repeats(way, of_way, now)
-            self._check_missed(way, of_way, now)
+                check_truth(message, on, prices)
+            check_repeats(of_way, self._list_allowed(way, now))
+            check_missed(way, of_way, self._list_owed(way, now))
             told[way] = self._find_told(way, of_way, now)
         for watch in self.watches:
             if watch in told.get(PUSH, ()) and watch.has_news:
@@ -238,49 +189,8 @@ class ExpectedPerson:
             self._hear(watch, {way: told[way][watch] for way in self.ways if watch in told[way]}, now)
             self._settle(watch, now)
 
-    def _check_truth(self, message: Received, now: datetime) -> None:
-        on = [watch for watch in self.watches if watch.alert.is_on(now)]
-        assert message.alerts <= {watch.alert.owner for watch in on}, f"false: an alert is off in {message}"
-        for line in (*message.lines, *message.others):
-            assert line.cents == self.price(line.wine), f"false: the price of {line}"
-            finders = [each for each in on if each.wine == line.wine and line.alert in ("", each.alert.owner)]
-            if line in message.lines:
-                finders = [each for each in finders if each.model.is_within(line.cents)]
-            assert finders, f"false: no alert asks for {line} in {message}"
-        met = {watch.wine for watch in on if watch.model.is_within(self.price(watch.wine))}
-        met |= {watch.wine for watch in on if watch.doubt == "COUNTED"}
-        assert message.wine_count <= _count(met), f"false: the count of {message}"
-
-    def _check_repeats(self, way: str, messages: list[Received], now: datetime) -> None:
-        """Two alerts may each tell a wine. The weekly summary also looks back on the week."""
-        messages = [message for message in messages if message.kind != WEEKLY]
-        allowed = [watch for watch in self.watches if watch.may_tell(way, now)]
-        named = Counter()
-        for message in messages:
-            named.update((line.wine, line.vintage) for line in message.lines)
-            for line in message.lines:
-                finders = [each for each in allowed if each.wine == line.wine]
-                assert any(line.alert in ("", each.alert.owner) for each in finders), f"repeated: {line} in {message}"
-                is_doubted = any(each.doubt for each in finders)
-                assert is_doubted or named[line.wine, line.vintage] <= len(finders), f"repeated: {line} in {messages}"
-        if not any(watch.doubt for watch in allowed):
-            count = sum(message.wine_count for message in messages)
-            assert count <= _count([watch.wine for watch in allowed]), f"repeated: the count of {messages}"
-
-    def _check_missed(self, way: str, messages: list[Received], now: datetime) -> None:
-        owed = self._list_owed(way, now)
-        lines = [line for message in messages for line in message.lines]
-        if way == WEBHOOK:
-            missed = {(watch.alert.owner, watch.wine) for watch in owed} - {(line.alert, line.wine) for line in lines}
-        elif way == EMAIL:
-            missed = {watch.wine for watch in owed} - {line.wine for line in lines}
-        else:
-            missed = set()
-        assert not missed, f"missed: {missed} by {way}, which has {messages}"
-        if way != WEBHOOK and not any(message.kind in (DAILY, WEEKLY) for message in messages):
-            count = sum(message.wine_count for message in messages)
-            wines = {watch.wine for watch in owed}
-            assert count >= _count(wines), f"missed: some of {wines} by {way}, which has {messages}"
+    def _list_allowed(self, way: str, now: datetime) -> list[Watch]:
+        return [watch for watch in self.watches if watch.may_tell(way, now)]
 
     def _list_owed(self, way: str, now: datetime) -> list[Watch]:
         owed = [watch for watch in self.watches if watch.must_tell(way, now) and way not in self.away]
@@ -298,8 +208,9 @@ class ExpectedPerson:
         owed = self._list_owed(way, now)
         lines = [line for message in messages for line in message.lines]
         named = {line.wine for line in lines}
-        counts_more = sum(message.wine_count for message in messages) > _count(named | {each.wine for each in owed})
-        allowed = [watch for watch in self.watches if watch.may_tell(way, now)]
+        certain = named | {watch.wine for watch in owed}
+        counts_more = sum(message.wine_count for message in messages) > count_wines(certain)
+        allowed = self._list_allowed(way, now)
         told = {}
         for watch in allowed:
             is_only_finder = [each.wine for each in allowed].count(watch.wine) == 1
@@ -382,7 +293,3 @@ def _may_follow_email(watch: Watch, way: str) -> bool:
 
 def _is_overtaken(unsent: Unsent, watch: Watch, past: Past) -> bool:
     return unsent.news_count > 1 and past.best > watch.model.known.cents
-
-
-def _count(wines) -> int:
-    return sum(len(VINTAGES[wine]) for wine in wines)

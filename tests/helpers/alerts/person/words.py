@@ -32,6 +32,10 @@ def find_wines(search: str) -> list[str]:
     return [wine for wine in WINES if any(word in wine.lower() for word in words)]
 
 
+def count_wines(wines) -> int:
+    return sum(len(VINTAGES[wine]) for wine in wines)
+
+
 @dataclass(kw_only=True)
 class PersonsAlert(ExpectedAlert):
     """An alert for a `bottle` or a `search`. Its `owner` is the name by which steps refer to it."""
