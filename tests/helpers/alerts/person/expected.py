@@ -86,7 +86,6 @@ class ExpectedPerson:
         for watch in self._watches_by(alert):
             self._disturb(watch)
             self._forget_count(watch)
-            watch.unsent = {way: unsent for way, unsent in watch.unsent.items() if unsent.unaware or way == EMAIL}
             for unsent in watch.unsent.values():
                 unsent.is_owed &= unsent.unaware is None
 
@@ -113,6 +112,7 @@ class ExpectedPerson:
             watch.found_at = watch.model.due_at
             for unsent in watch.unsent.values():
                 unsent.unaware = None
+            email.is_owed &= not watch.may_be_named
             watch.unsent[PUSH] = Unsent(is_owed=False)
 
     def _doubt(self, watch: Watch, coincidence: str) -> None:
@@ -184,6 +184,7 @@ class ExpectedPerson:
         for watch in self.watches:
             if watch in told.get(PUSH, ()) and watch.has_news:
                 watch.is_only_counted = True
+                watch.may_be_named = any(each.way == PUSH and each.lines[0].wine == watch.wine for each in messages)
             if self._is_named(watch, messages, told):
                 watch.is_only_counted = False
             self._hear(watch, {way: told[way][watch] for way in self.ways if watch in told[way]}, now)

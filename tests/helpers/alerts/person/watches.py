@@ -38,6 +38,7 @@ class Watch:
     was_late: timedelta = timedelta(0)
     unsent: dict[str, Unsent] = field(default_factory=dict)
     is_only_counted: bool = False  # by a push, and no message has named its last news
+    may_be_named: bool = False  # that push has named its wine, for this alert or another
     doubt: str = ""
 
     def may_be_due(self, now: datetime) -> bool:
