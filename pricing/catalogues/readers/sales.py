@@ -1,4 +1,4 @@
-"""Chooses between a row's regular price and its sale price, by the dates of the sale. Pure."""
+"""Tells by a row's dates whether its sale price counts, and whether the row has expired. Pure."""
 
 from __future__ import annotations
 
@@ -21,6 +21,14 @@ def current_price(regular: str, sale: str, dates: str, now: datetime) -> str:
         return sale
     begins, ends = parse_period(dates)
     return sale if begins <= now < ends else regular
+
+
+def has_expired(expiry: str, now: datetime) -> bool:
+    """Reads Google's `expiration_date`. A date means the midnight that begins it, and any other text nothing."""
+    try:
+        return _parse_time(expiry.strip(), is_end=False) <= now
+    except (ValueError, OverflowError):
+        return False
 
 
 def join_dates(begins: str, ends: str) -> str:

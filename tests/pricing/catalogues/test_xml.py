@@ -66,6 +66,23 @@ def test_a_sales_price_in_xml_counts_within_its_dates():
     assert take(RSS.format(ITEM.replace("</item>", sale.format("soon")))).rejected[0].field == "sale_dates"
 
 
+@pytest.mark.parametrize(
+    ("expiry", "availability"),
+    [
+        ("2030-05-17T09:00Z", "unavailable"),
+        ("2030-05-17T09:00", "unavailable"),
+        ("2030-05-17", "unavailable"),
+        ("2030-05-17T09:00-0800", "in_stock"),
+        ("2030-05-18", "in_stock"),
+        ("never", "in_stock"),
+        ("", "in_stock"),
+    ],
+)
+def test_an_item_is_not_for_sale_after_its_expiration_date(expiry, availability):
+    [row] = whole(RSS.format(ITEM.replace("</item>", f"<g:expiration_date>{expiry}</g:expiration_date></item>")))
+    assert row.availability == availability
+
+
 def test_a_product_with_two_different_prices_is_rejected():
     assert take(RSS.format(ITEM.replace("</item>", "<g:price>99 EUR</g:price></item>"))).rejected[0].field == "price"
     assert len(whole(RSS.format(ITEM.replace("</item>", "<g:price>154.00 EUR</g:price></item>")))) == 1

@@ -11,7 +11,7 @@ from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import add_measure
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_id, validate
-from pricing.catalogues.readers.sales import UnclearDatesError, current_price
+from pricing.catalogues.readers.sales import UnclearDatesError, current_price, has_expired
 from pricing.catalogues.readers.xml_rows import Product
 from pricing.origins.tags import TagTopic, write_tags
 from pricing.tables.text_stream import Text
@@ -20,7 +20,7 @@ GOOGLE_NAMESPACE = "http://base.google.com/ns/1.0"
 # RSS and Atom have elements of these names too, which count if Google's own are missing.
 _SHARED = ("id", "title", "link", "image-link")
 _OWN = (
-    *("size", "gtin", "price", "availability", "sale-price", "sale-price-effective-date"),
+    *("size", "gtin", "price", "availability", "sale-price", "sale-price-effective-date", "expiration-date"),
     *("multipack", "unit-pricing-measure", "brand", "product-type", "google-product-category", "is-bundle", "color"),
 )
 _DETAIL_NAME, _DETAIL_VALUE = "g:product-detail/g:attribute-name", "g:product-detail/g:attribute-value"
@@ -65,7 +65,7 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
             size=size,
             gtin=gtin,
             price=price,
-            availability=NOT_PUBLISHED if is_other_sale(bundle=get("g:is-bundle", "")) else get("g:availability", ""),
+            availability=_read_availability(product, now),
             url=get("g:link") or get("link") or get("link@href") or "",
             image_url=get("g:image-link") or get("image-link") or "",
             producer=get("g:brand", ""),
@@ -75,6 +75,13 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
             tags=write_tags(_list_descriptions(product)),
         )
     )
+
+
+def _read_availability(product: Product, now: datetime) -> str:
+    get = product.texts.get
+    if is_other_sale(bundle=get("g:is-bundle", "")) or has_expired(get("g:expiration-date", ""), now):
+        return NOT_PUBLISHED
+    return get("g:availability", "")
 
 
 def _list_descriptions(product: Product) -> Iterator[tuple[str, str]]:

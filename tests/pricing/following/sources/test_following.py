@@ -594,3 +594,19 @@ def test_due_shops_are_queued_once_and_forgotten_previews_are_deleted(open_shop:
     assert not PriceSource.objects.filter(pk=looked_at.pk).exists()
     assert not Merchant.objects.filter(pk=looked_at.merchant_id).exists()
     assert CatalogueFile.objects.filter(merchant=followed.merchant).exists()
+
+
+@pytest.mark.slow
+def test_an_item_of_an_unchanged_feed_ends_at_its_expiration_date(site: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    shelf(1)
+    tomorrow = timezone.now() + timedelta(days=1)
+    feed = (
+        '<rss xmlns:g="http://base.google.com/ns/1.0"><channel><item><g:id>1</g:id>'
+        "<title>Domaine Essai Cuvée 1 2019</title><g:price>20.00 USD</g:price>"
+        f"<g:expiration_date>{tomorrow:%Y-%m-%dT%H:%MZ}</g:expiration_date></item></channel></rss>"
+    )
+    source = follow(site.shows("/feed.xml", feed.encode()))
+    assert prices() == {"wn_1": "20.00"}
+    monkeypatch.setattr(timezone, "now", lambda: tomorrow)
+    check(source)
+    assert prices() == {}
