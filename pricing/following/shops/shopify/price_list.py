@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
@@ -13,7 +14,7 @@ from pricing.fetching import shopify_pace
 from pricing.fetching.client import Download, FetchError
 from pricing.fetching.hosts import host_key
 from pricing.following.shops.downloader import Downloader
-from pricing.following.shops.folders import market_of
+from pricing.following.shops.folders import describe_missed_market, possible_market_of
 from pricing.following.shops.price_lists import (
     MAX_PAGES,
     CutOffError,
@@ -51,23 +52,23 @@ _SHOPIFY_FIELDS: Mapping[str, Any] = {
 
 
 def find(source: PriceSource, home: HomePage) -> PriceList | None:
-    market = market_of(home.url)
+    market = possible_market_of(home.url)
     collection = _COLLECTION.match(urlsplit(home.url).path, len(market))
     url = f"{website_of(home.url)}{market}{collection[0] if collection else ''}/products.json"
     if MARKS.search(home.text):
         shopify_pace.add_host(host_key(urlsplit(url)))
     cache = PageCache(Downloader(source))
-    return probe(cache, partial(_read, url, cache, home))
+    return probe(cache, partial(_read, source.address, url, cache, home))
 
 
 def read(source: PriceSource) -> PriceList:
     """Reads the list again. Raises NoPriceListError if the shop no longer names the currency."""
     shopify_pace.add_host(host_key(urlsplit(source.url)))
     known = (source.stated or {}).get("currency")
-    price_list = _read(source.url, PageCache(Downloader(source), source.cached_pages))
+    price_list = _read(source.address, source.url, PageCache(Downloader(source), source.cached_pages))
     if known and price_list.facts.get("currency") not in (known, None) and not price_list.interruption:
         # It may have changed while we were reading.
-        price_list = _read(source.url, PageCache(Downloader(source, "in the new currency")))
+        price_list = _read(source.address, source.url, PageCache(Downloader(source, "in the new currency")))
     if price_list.interruption and price_list.facts.get("currency") != known:
         raise price_list.interruption
     if known and "currency" not in price_list.facts:
@@ -75,8 +76,11 @@ def read(source: PriceSource) -> PriceList:
     return price_list
 
 
-def _read(url: str, cache: PageCache, home: HomePage | None = None) -> PriceList:
-    """Reads the list. An incomplete one counts only if the shop has named its market by then."""
+def _read(address: str, url: str, cache: PageCache, home: HomePage | None = None) -> PriceList:
+    """Reads the list. An incomplete one counts only if the shop has named its market by then.
+
+    `address` is what the operator has entered.
+    """
     products: list[dict[str, Any]] = []
     early_market: ShopMarket | None = None
     try:
@@ -87,14 +91,16 @@ def _read(url: str, cache: PageCache, home: HomePage | None = None) -> PriceList
     except FetchError as error:
         if early_market is None:
             raise
-        return _to_price_list(url, cache, products, sent_market(cache.downloads) or early_market, error)
-    return _to_price_list(url, cache, products, market, None)
+        price_list = _to_price_list(url, cache, products, sent_market(cache.downloads) or early_market, error)
+    else:
+        price_list = _to_price_list(url, cache, products, market, None)
+    return replace(price_list, note=describe_missed_market(address, cache.downloads[0].url))
 
 
 def _to_price_list(
     url: str, cache: PageCache, products: list[dict[str, Any]], market: ShopMarket, interruption: FetchError | None
 ) -> PriceList:
-    if folder := market_of(cache.downloads[0].url):
+    if folder := possible_market_of(cache.downloads[0].url):
         products = [{**product, "market": folder} for product in products]
     return PriceList(
         Kind.SHOPIFY,

@@ -21,7 +21,7 @@ from pricing.fetching.client import FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.product_pages.details import to_title
 from pricing.following.shops.downloader import Downloader
-from pricing.following.shops.folders import market_of
+from pricing.following.shops.folders import describe_missed_market, market_of
 from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
 from pricing.following.shops.sitemap import sitemaps, walk
@@ -107,6 +107,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
     now = timezone.now()
     spent = pacing.time_for(read_before + visits.requests + (sitemap.files if sitemap else 0))
     due_at, early_at = pacing.next_checks(not_before=max(began_at + spent, now + pause), now=now)
+    missed_market = describe_missed_market(source.address, website_of(source.url) + source.folder)
     return PriceList(
         Kind.SITEMAP,
         source.url,
@@ -117,7 +118,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         facts=ShopFacts(delivers_to=list(visits.delivers_to)) if visits.delivers_to else ShopFacts(),
         due_in=due_at - now,
         early_in=early_at - now,
-        note=" ".join(filter(None, [*_describe_pass(source, pacing, daily), problem])),
+        note=" ".join(filter(None, [missed_market, *_describe_pass(source, pacing, daily), problem])),
         interruption=interruption,
         has_unread_pages=pacing.has_unread_pages(),
         first_readable=sorted(visits.first_readable),

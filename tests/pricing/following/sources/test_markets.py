@@ -26,17 +26,40 @@ def _wine():
 
 
 @pytest.mark.slow
-def test_a_market_has_its_own_prices_currency_and_links(site):
+@pytest.mark.parametrize("folder", ["/en-ca", "/en-world"])
+def test_a_market_has_its_own_prices_currency_and_links(site, folder):
     market(site, "", "30.00", "GBP")
     about(site, currency="GBP")
-    source = check(follow(market(site, "/en-ca", "52.00", "CAD")))
-    assert (source.error, quoted()) == ("", {"wn_1": "52.00 CAD"})
-    assert Offer.objects.get().url == site.url("/en-ca/products/one")
+    source = check(follow(market(site, folder, "52.00", "CAD")))
+    assert (source.error, source.note, quoted()) == ("", "", {"wn_1": "52.00 CAD"})
+    assert (Offer.objects.get().url, source.stated["market"]) == (site.url(f"{folder}/products/one"), folder)
 
     for path in ("", f"{LIST}1", f"{LIST}2"):  # the market is closed
-        site.shows(f"/en-ca{path}", status=302, headers={"Location": path or "/"})
-    check(source)
+        site.shows(f"{folder}{path}", status=302, headers={"Location": path or "/"})
+    assert f"not those of {folder}." in check(source).note
     assert quoted() == {"wn_1": "30.00 GBP"}
+
+
+@pytest.mark.slow
+def test_the_preview_says_if_the_entered_market_leads_to_another(site):
+    market(site, "", "30.00", "GBP")
+    address = site.shows("/en-world", status=302, headers={"Location": "/"})
+    assert "not those of /en-world." in preview(address).note
+
+
+@pytest.mark.slow
+def test_a_shop_that_is_stored_with_the_list_of_another_market_says_so(site):
+    source = follow(market(site, "", "30.00", "GBP"))
+    PriceSource.objects.update(address=market(site, "/en-world", "43.00", "GBP"))
+    assert "not those of /en-world." in check(source).note
+
+
+@pytest.mark.slow
+def test_a_short_address_of_a_collection_is_no_market(site):
+    about(site, currency="GBP")
+    market(site, "/collections/en-primeur", "30.00", "GBP")
+    source = follow(site.shows("/en-primeur", status=301, headers={"Location": "/collections/en-primeur"}))
+    assert (source.note, source.stated["market"], quoted()) == ("", "", {"wn_1": "30.00 GBP"})
 
 
 @pytest.mark.slow
