@@ -9,7 +9,7 @@ from django import forms
 from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.currencies.display_currency import shown_currency
-from pricing.following.sources import rates, services
+from pricing.following.sources import rates, selectors, services
 from pricing.models import PriceSource
 
 
@@ -38,8 +38,7 @@ class FollowForm(forms.Form):
 
     def __init__(self, data: Any, *, source: PriceSource) -> None:
         assert source.merchant is not None
-        listed = next(iter(source.preview["currencies"]), "") if source.preview else ""
-        currency = (source.stated or {}).get("currency") or source.merchant.currency or listed
+        currency = selectors.find_currency(source)
         super().__init__(data, initial={"name": source.merchant.name, "currency": currency})
         if not currency:
             self.fields["currency"].help_text = labels.CURRENCY_NOT_NAMED

@@ -138,6 +138,14 @@ def are_wines_coming(source: PriceSource, now: datetime) -> bool:
     return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()
 
 
+def find_currency(source: PriceSource) -> str:
+    """Returns the currency that a shop gets if the operator enters none, or "" if we know none."""
+    if source.merchant is None:
+        return ""
+    listed = next(iter(source.preview["currencies"]), "") if source.preview else ""
+    return (source.stated or {}).get("currency") or source.merchant.currency or listed
+
+
 def open_questions(source: PriceSource) -> list[str]:
     """Returns the questions about a preview's list without whose answers its import would be refused."""
     if source.followed_at or source.file is None:

@@ -64,7 +64,7 @@ class Command(BaseCommand):
             self.stdout.write("Nothing was changed.")
             return
         try:
-            services.follow(source=source, now=timezone.now(), currency=currency or "")
+            services.follow(source=source, now=timezone.now(), currency=currency or selectors.find_currency(source))
         except services.SourceRefusedError as error:
             services.discard(source=source)
             raise CommandError(str(error)) from None

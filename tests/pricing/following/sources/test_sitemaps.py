@@ -167,6 +167,22 @@ def test_only_the_pages_of_one_market_and_site_are_read(site):
     assert quoted() == {}
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("folders", "price"), [(["", "/en-world"], "29.00 EUR"), ([""], "20.00 EUR")])
+def test_the_entered_market_is_read_or_the_shop_has_a_note(site, folders, price):
+    shelf(1)
+    site.shows("/sitemap.xml", urlset(*(sell(site, 1, f"{20 + len(each)}.00", folder=each) for each in folders)))
+    source = follow(site.shows("/en-world", page("Home")))
+    assert quoted() == {"wn_1": price}
+    assert ("not those of /en-world" in source.note) == ("/en-world" not in folders)
+
+
+@pytest.mark.slow
+def test_the_command_gives_the_merchant_the_currency_of_its_pages(site):
+    call_command("follow_shop", stock(site, 1), "--yes", stdout=StringIO())
+    assert PriceSource.objects.get().merchant.currency == "EUR"
+
+
 @pytest.mark.parametrize(
     ("home", "paths", "folder"),
     [
