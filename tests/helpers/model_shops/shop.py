@@ -43,10 +43,13 @@ class ModelShop:
     def shown(self, entered: Decimal) -> Decimal:
         return entered
 
+    def paid(self, entered: Decimal) -> Decimal:
+        return self.shown(entered)
+
     def prices_on_sale(self) -> list[tuple[ShopWine, Decimal]]:
         """Returns each price that a visitor can pay, with its wine."""
         return [
-            (product.wine_of(variant), self.shown(variant.entered))
+            (product.wine_of(variant), self.paid(variant.entered))
             for product in self.products
             for variant in product.variants
             if product.is_public and product.stock_of(variant)

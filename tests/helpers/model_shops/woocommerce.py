@@ -1,4 +1,4 @@
-"""A WooCommerce shop, after the responses of WooCommerce 9.8 and 11.0.
+"""A WooCommerce shop, after the responses of WooCommerce 9.8 and 11.0, and of “Discount Rules” 2.6.6.
 
 Its webhooks have fractions of a second, so that tests need not wait. The real ones have whole seconds.
 """
@@ -6,6 +6,7 @@ Its webhooks have fractions of a second, so that tests need not wait. The real o
 import copy
 import json
 from decimal import ROUND_HALF_UP, Decimal
+from typing import NamedTuple
 
 from django.utils import timezone
 
@@ -20,10 +21,24 @@ SENDER = "X-WC-Webhook-Source"
 PUBLISHED = {"publish": 1, "private": 0, "draft": -1}
 
 
-class WooCommerceShop(ModelShop):
-    """`tax_factor` leads from an entered price to the shown one.
+class Viewer(NamedTuple):
+    """A person to whom the shop displays prices: with the VAT of their address, and `discount` per cent off."""
 
-    While `has_location` is false, webhooks are written as cron does in a shop that geolocates: without VAT.
+    tax_factor: Decimal
+    discount: int = 0
+
+    def sees(self, entered: Decimal) -> Decimal:
+        return _round(entered * self.tax_factor)
+
+    def pays(self, entered: Decimal) -> Decimal:
+        return _round(entered * self.tax_factor * (100 - self.discount) / 100)
+
+
+class WooCommerceShop(ModelShop):
+    """`tax_factor` leads from an entered price to the shown one. A plugin takes `discount` per cent off for all.
+
+    Webhooks are written for the `account` that is signed in, or else for a visitor. While `has_location` is false, they
+    are written as cron does in a shop that geolocates: without VAT.
     """
 
     system = "woocommerce"
@@ -32,6 +47,8 @@ class WooCommerceShop(ModelShop):
     def __init__(self, site, products: list[Product], *, tax_factor: Decimal | str = "1", suffix: str = "") -> None:
         super().__init__(site, products)
         self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
+        self.discount = 0
+        self.account: Viewer | None = None
         self.listed_attributes: list[dict] = []  # of each product in its list
         self.address: str | None = site.url("/")  # as its webhooks name it
 
@@ -44,6 +61,10 @@ class WooCommerceShop(ModelShop):
         clone.address = address
         clone.products = copy.deepcopy(self.products)
         return clone
+
+    def sign_in_abroad(self, vat: int) -> None:
+        """Lets an administrator work whose country has `vat` per cent. That of the shop has 20."""
+        self.account = Viewer(self.tax_factor / Decimal("1.2") * (100 + vat) / 100, self.discount)
 
     def add_long_cache(self) -> None:
         """Puts a cache in front of the shop that keeps the first good answer for each address for ever."""
@@ -58,28 +79,45 @@ class WooCommerceShop(ModelShop):
         self.site.in_front = answer
 
     def shown(self, entered: Decimal) -> Decimal:
-        return (entered * self.tax_factor).quantize(Decimal("0.01"), ROUND_HALF_UP)
+        return _round(entered * self.tax_factor)
 
-    def price_html(self, variant: Variant, *, has_location: bool = True) -> str:
-        def amount(entered: Decimal) -> str:
-            sign = '<span class="woocommerce-Price-currencySymbol">&#36;</span>'
-            price = self.shown(entered) if has_location else entered
-            return f'<span class="woocommerce-Price-amount amount"><bdi>{sign}{price:.2f}</bdi></span>'
+    def paid(self, entered: Decimal) -> Decimal:
+        return self.visitor.pays(entered)
 
+    @property
+    def visitor(self) -> Viewer:
+        return Viewer(self.tax_factor, self.discount)
+
+    @property
+    def webhook_viewer(self) -> Viewer:
+        if self.account:
+            return self.account
+        return self.visitor if self.has_location else Viewer(Decimal(1), self.discount)
+
+    def price_html(self, variant: Variant, viewer: Viewer) -> str:
+        """The plugin strikes out all that WooCommerce would display, except what that has struck out itself."""
         suffix = f' <small class="woocommerce-price-suffix">{self.suffix}</small>' if self.suffix else ""
-        if variant.sale is None:
-            return amount(variant.regular) + suffix
-        regular, sale = amount(variant.regular), amount(variant.sale)
-        return (
-            f'<del aria-hidden="true">{regular}</del> <span class="screen-reader-text">Original price was: {regular}.'
-            f'</span><ins aria-hidden="true">{sale}</ins><span class="screen-reader-text">Current price is: {sale}.'
-            f"</span>{suffix}"
-        )
+        regular, own = _amount(viewer.sees(variant.regular)), _amount(viewer.sees(variant.entered))
+        struck = ""
+        if variant.sale:
+            struck = f'<del aria-hidden="true">{regular}</del>'
+            own = (
+                f' <span class="screen-reader-text">Original price was: {regular}.</span>'
+                f'<ins aria-hidden="true">{own}</ins><span class="screen-reader-text">Current price is: {own}.</span>'
+            )
+        if viewer.discount:
+            return f"<del>{own}{suffix}</del>&nbsp;<ins>{_amount(viewer.pays(variant.entered))}</ins>{suffix}"
+        return struck + own + suffix
 
     def _price_range(self, product: Product) -> str:
+        viewer = self.webhook_viewer
         prices = sorted(variant.entered for variant in product.variants)
-        ends = [Variant(0, price) for price in sorted({prices[0], prices[-1]})]
-        return " &ndash; ".join(self.price_html(end, has_location=self.has_location) for end in ends)
+        ends = sorted({prices[0], prices[-1]})
+        own = " &ndash; ".join(self.price_html(Variant(0, end), viewer._replace(discount=0)) for end in ends)
+        if not viewer.discount:
+            return own
+        discounted = " &ndash; ".join(_amount(viewer.pays(end)) for end in ends)
+        return f"<del>{own}</del><br><ins>{discounted}</ins>"
 
     def permalink(self, product: Product, variant: Variant | None = None) -> str:
         query = f"post_type=product&p={product.id}" if product.status == "draft" else f"product={product.handle}"
@@ -103,14 +141,14 @@ class WooCommerceShop(ModelShop):
             self.site.shows(f"{LIST}&{query}", json.dumps(entries).encode(), headers={"X-WP-TotalPages": "1"})
 
     def _entry(self, product: Product, variant: Variant) -> dict:
-        cents = str(int(self.shown(variant.entered) * 100))
+        cents, regular = (str(int(self.shown(price) * 100)) for price in (variant.entered, variant.regular))
         return {
             "id": variant.id,
             "type": "simple",
             "name": product.name,
             "permalink": self.permalink(product, variant),
-            "prices": {"price": cents, "currency_code": "USD", "currency_minor_unit": 2},
-            "price_html": self.price_html(variant),
+            "prices": {"price": cents, "regular_price": regular, "currency_code": "USD", "currency_minor_unit": 2},
+            "price_html": self.price_html(variant, self.visitor),
             "attributes": self.listed_attributes,
             "is_purchasable": True,
             "is_in_stock": product.stock_of(variant) > 0,
@@ -190,9 +228,18 @@ class WooCommerceShop(ModelShop):
             "date_modified_gmt": timezone.now().replace(tzinfo=None).isoformat(),
             "price": str(variant.entered),
             "regular_price": str(variant.regular),
-            "price_html": self.price_html(variant, has_location=self.has_location),
+            "price_html": self.price_html(variant, self.webhook_viewer),
             "tax_status": "taxable",
             "manage_stock": "parent" if variant.stock is None else True,
             "stock_quantity": product.stock_of(variant),
             "stock_status": "instock" if product.stock_of(variant) else "outofstock",
         }
+
+
+def _round(amount: Decimal) -> Decimal:
+    return amount.quantize(Decimal("0.01"), ROUND_HALF_UP)
+
+
+def _amount(price: Decimal) -> str:
+    sign = '<span class="woocommerce-Price-currencySymbol">&#36;</span>'
+    return f'<span class="woocommerce-Price-amount amount"><bdi>{sign}{price:.2f}</bdi></span>'
