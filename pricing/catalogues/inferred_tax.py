@@ -1,6 +1,6 @@
-"""Takes back an inferred “without VAT” that the shop's other prices contradict, after its complete list.
+"""Takes back an inferred “without VAT” that the shop's prices do not support, after its complete list.
 
-A shown price below the entered one may lack the VAT, or be a sale that we have paired with an earlier entered price.
+A stored shown price below the entered one may lack the VAT, or be a sale or a discount that was taken for VAT.
 WooCommerce shows either all prices without VAT or none, so the shop's wines decide together.
 """
 
@@ -26,7 +26,7 @@ def correct(file: CatalogueFile) -> None:
     if TAX_EXCLUDED in (usual_tax, merchant.tax):
         return
     wine_ids = list(_select_inferred(merchant).values_list("wine_id", flat=True))
-    if not wine_ids or not _is_contradicted(merchant):
+    if not wine_ids or _is_supported(merchant):
         return
 
     for start in range(0, len(wine_ids), settings.CATALOGUE_CHUNK):
@@ -43,14 +43,15 @@ def _select_inferred(merchant: Merchant) -> QuerySet[AnyOffer]:
     return AnyOffer.objects.filter(is_shown, ~is_stated, merchant=merchant, tax=TAX_EXCLUDED)
 
 
-def _is_contradicted(merchant: Merchant) -> bool:
-    """Returns whether some wines are shown at their entered price or more, and no fewer than are shown at less."""
-    wines = Listing.objects.filter(merchant=merchant, wine__isnull=False).exclude(tax=TAX_EXCLUDED)
+def _is_supported(merchant: Merchant) -> bool:
+    """Returns whether more of the list's wines are shown below their entered price than at it or above."""
+    listed = Listing.objects.filter(merchant=merchant, in_file=True, missing_since=None)
+    wines = listed.filter(wine__isnull=False).exclude(tax=TAX_EXCLUDED)
     counts: dict[str, int] = wines.aggregate(
         lower=Count("pk", filter=IS_SHOWN_LOWER),
         others=Count("pk", filter=Q(shown_price__gte=F("entered_price"))),
     )
-    return counts["others"] > 0 and counts["others"] >= counts["lower"]
+    return counts["lower"] > counts["others"]
 
 
 def _take_back(merchant: Merchant, wine_ids: list[str], usual_tax: str) -> None:

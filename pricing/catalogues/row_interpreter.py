@@ -98,13 +98,15 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         quantity=read_quantity(raw.availability),
         system_id=raw.system_id,
         handle=raw.handle,
-        pair=_make_pair(price, raw.price_as),
+        pair=_make_pair(price, raw),
     )
 
 
-def _make_pair(price: Decimal | None, price_as: str) -> PricePair | None:
-    if price and price_as == AS_ENTERED:
+def _make_pair(price: Decimal | None, raw: RawRow) -> PricePair | None:
+    if price and raw.price_as == AS_ENTERED:
         return PricePair(entered=price)
-    if price and price_as == AS_SHOWN:
+    if price and raw.own_price:
+        return PricePair(shown=Decimal(raw.own_price), discounted=price)
+    if price and raw.price_as == AS_SHOWN:
         return PricePair(shown=price)
     return None

@@ -13,7 +13,7 @@ from pricing.names.listed import ListedPrice, ListingDetails
 
 
 class Appearance(NamedTuple):
-    """A wine at a price. `is_entered`: visitors may see that price with VAT."""
+    """A wine at the shop's own price, before any discount. `is_entered`: visitors may see that price with VAT."""
 
     name: str
     year: int | None
@@ -24,13 +24,16 @@ class Appearance(NamedTuple):
     def of_price(cls, sent: ListedPrice, *, is_entered: bool = False) -> Appearance:
         if not state.has_price(sent):
             return NOT_ON_SALE
-        return cls._of_details(sent.listed, sent.price, is_entered=is_entered)
+        price = sent.price
+        if sent.pair and sent.pair.discounted and not is_entered:
+            price = sent.pair.shown
+        return cls._of_details(sent.listed, price, is_entered=is_entered)
 
     @classmethod
     def of_listing(cls, listing: Listing | None, waiting_price: Decimal | None = None) -> Appearance:
         if listing is None or not (waiting_price or listing.price):
             return NOT_ON_SALE
-        price = waiting_price or listing.price
+        price = waiting_price or state.own_price(listing)
         return cls._of_details(state.listing_details(listing), price, is_entered=waiting_price is not None)
 
     @classmethod

@@ -30,7 +30,8 @@ An export…
   has a price in doubt            dropped                     none     quiet    urgent   doubted  settle
 
 A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
-leaving the product out. If a price in doubt comes with another wine's name, the old offer ends.
+leaving the product out. Waits compare the shop's own prices, before a plugin's discount. If a price in doubt comes
+with another wine's name, the old offer ends.
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -44,10 +45,10 @@ from decimal import Decimal
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
-from pricing.listings import early_readings, shop_products, state
+from pricing.listings import early_readings, shop_products, shown_price_rules, state
 from pricing.listings.appearances import NOT_ON_SALE, Appearance
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
-from pricing.names.listed import ListedPrice
+from pricing.names.listed import ListedPrice, PricePair
 
 CACHE_TIME = timedelta(minutes=15)  # how far a shop's list may lag behind its webhooks
 GIVE_UP_AFTER = timedelta(minutes=30)  # a list that fails has had its two quick retries by then
@@ -56,8 +57,15 @@ MAX_REPLACED = 10  # appearances that a wait remembers
 
 def waiting_prices(merchant: Merchant, system_ids: Collection[str]) -> dict[str, Decimal]:
     """Returns the entered prices that wait for the list, by system ID."""
-    waits = _load(merchant, system_ids).values()
-    return {wait.system_id: wait.entered_price for wait in waits if wait.entered_price}
+    return {system_id: pair.entered for system_id, pair in waiting_pairs(merchant, system_ids).items() if pair.entered}
+
+
+def waiting_pairs(merchant: Merchant, system_ids: Collection[str]) -> dict[str, PricePair]:
+    """Returns the same prices, each with the amount that its webhook has displayed."""
+    if not system_ids:
+        return {}
+    waits = [wait for wait in _load(merchant, system_ids).values() if wait.entered_price]
+    return {wait.system_id: PricePair(wait.entered_price, wait.displayed_price) for wait in waits}
 
 
 def hold_prices(
@@ -123,6 +131,7 @@ def begin(
     system_ids -= _find_superseded(shop, certain, before)
     after = shop_products.load_by_system_id(merchant.pk, system_ids)
     appearances = _describe_webhook(after, certain, doubted)
+    doubted_pairs = {price.system_id: price.pair for price in doubted if price.system_id not in late}
 
     begun = []
     for wait in _load_or_make(merchant, system_ids.union(awaited), now):
@@ -132,6 +141,8 @@ def begin(
         if new != old or is_awaited:
             _renew(wait, old, now)
             _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
+            if pair := doubted_pairs.get(wait.system_id):
+                _note_display(wait, new, pair, before.get(wait.system_id))
             begun.append(wait)
 
     _save(begun)
@@ -174,6 +185,8 @@ def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
     """Starts a wait again, and remembers the appearance that the webhook has replaced."""
     if now - wait.began_at > CACHE_TIME:
         wait.replaced = []
+    if any(old != earlier and old.may_appear_as(earlier) for earlier in _list_replaced(wait)):
+        old = old._replace(is_entered=False)  # it is an earlier price without VAT, or else visitors saw it as entered
     if old not in _list_replaced(wait):
         wait.replaced = [*wait.replaced, old.as_json()][-MAX_REPLACED:]
     wait.began_at = now
@@ -186,10 +199,19 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         return
 
     wait.entered_price = new.price if new.is_entered else None
+    wait.displayed_price = None
     if new.is_entered or is_awaited:
         wait.is_urgent = True
     if not is_awaited:  # if the product is back as it was, that no longer counts as replaced
         wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
+
+
+def _note_display(wait: ListWait, new: Appearance, sent: PricePair, listing: Listing | None) -> None:
+    """Notes what a doubted price's webhook displays. If only that is new, the list may answer with the known price."""
+    wait.displayed_price = sent.shown
+    if listing and shown_price_rules.is_own_price_unchanged(sent, state.price_pair(listing)):
+        unchanged = new._replace(price=listing.shown_price, is_entered=False)
+        wait.replaced = [old.as_json() for old in _list_replaced(wait) if old != unchanged]
 
 
 def note_restoring(merchant: Merchant, doubted: Sequence[ListedPrice]) -> None:
@@ -325,5 +347,5 @@ def _save(waits: Sequence[ListWait]) -> None:
         waits,
         update_conflicts=True,
         unique_fields=["merchant", "system_id"],
-        update_fields=["began_at", "replaced", "entered_price", "is_urgent"],
+        update_fields=["began_at", "replaced", "entered_price", "displayed_price", "is_urgent"],
     )

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
+from decimal import Decimal
 from typing import Any, NamedTuple
 
 from django.conf import settings
@@ -34,7 +35,7 @@ DETAIL_COLUMNS = (
 PRICE_COLUMNS = ("wine_id", "terms", "tax", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 IDENTITY_COLUMNS = ("system_id", "handle")
-PAIR_COLUMNS = ("entered_price", "shown_price", "is_pair_assumed")
+PAIR_COLUMNS = ("entered_price", "shown_price", "is_pair_assumed", "discounted_price")
 DIGESTS = ("details_digest", "price_digest")
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS, *IDENTITY_COLUMNS, *DIGESTS),
@@ -80,7 +81,13 @@ def is_shop_product(listing: Listing) -> bool:
 
 
 def price_pair(listing: Listing) -> PricePair:
-    return PricePair(listing.entered_price, listing.shown_price, listing.is_pair_assumed)
+    return PricePair(listing.entered_price, listing.shown_price, listing.is_pair_assumed, listing.discounted_price)
+
+
+def own_price(listing: Listing) -> Decimal | None:
+    """Returns a listing's price without a plugin's discount."""
+    is_discounted = listing.price is not None and listing.price == listing.discounted_price
+    return listing.shown_price if is_discounted else listing.price
 
 
 def listing_details(listing: Any) -> ListingDetails:
@@ -236,7 +243,7 @@ def _take_price(listing: Listing, new: ListedPrice) -> None:
 
     listing.occurred_at = new.occurred_at
     if new.pair:
-        listing.entered_price, listing.shown_price, listing.is_pair_assumed = new.pair
+        listing.entered_price, listing.shown_price, listing.is_pair_assumed, listing.discounted_price = new.pair
 
 
 def _take_stock(listing: Listing, new: ListedPrice) -> None:

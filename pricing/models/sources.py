@@ -213,6 +213,7 @@ class ListWait(models.Model):
     began_at = models.DateTimeField(help_text="When the last such webhook arrived.")
     replaced = models.JSONField(default=list, help_text="How the product appeared before these webhooks.")
     entered_price = native_price_field("The webhook’s price, if visitors may see another.")
+    displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
     is_urgent = models.BooleanField(default=False, help_text="Whether we read the list early for it.")
 
     class Meta:

@@ -18,5 +18,14 @@ def find_tax_factor(net: Decimal, gross: Decimal) -> Decimal | None:
     return None
 
 
+def differ_by_tax_rate(one: Decimal, other: Decimal) -> bool:
+    return find_tax_factor(min(one, other), max(one, other)) is not None
+
+
+def may_differ_by_tax(one: Decimal, other: Decimal) -> bool:
+    """Returns whether two prices are close enough for any rate, also one that we do not know."""
+    return one / MAX_TAX_FACTOR <= other <= one * MAX_TAX_FACTOR
+
+
 def round_to_cent(amount: Decimal) -> Decimal:
     return amount.quantize(CENT, ROUND_HALF_UP)

@@ -245,7 +245,9 @@ _PRODUCTS: dict[str, Schema] = {
             "type": _text("`simple` or `variation`. Other types have no price of their own."),
             "status": _text("Only products with the status `publish` are for sale."),
             "price": _SHOP_PRICE,
-            "price_html": {"description": "The price as visitors see it. It counts if tax sets it apart from `price`."},
+            "price_html": {
+                "description": "The price as visitors see it. Its VAT counts, unless the shop’s list differs."
+            },
             "stock_status": _text("`outofstock` if it is out of stock."),
             "manage_stock": {"description": "True if `stock_quantity` is tracked.", "type": ["boolean", "string"]},
             "stock_quantity": {"type": ["integer", "null"]},

@@ -60,6 +60,7 @@ class RawRow(NamedTuple):
     system_id: str = ""
     handle: str = ""
     price_as: str = ""  # AS_ENTERED or AS_SHOWN, if these may differ: see listings/shown_price_rules.py
+    own_price: str = ""  # the shop's own, if `price` is that of a discount plugin
 
 
 class RejectedRow(NamedTuple):

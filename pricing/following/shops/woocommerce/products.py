@@ -41,7 +41,7 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
             price_as=AS_SHOWN,
             title=strip_html(get_text(product, "name")),
             gtin=get_text(product, "global_unique_id"),
-            price=_read_minor_units(prices),
+            price=_read_minor_units(prices, "price"),
             currency=get_text(prices, "currency_code"),
             availability=(IN_STOCK if has_stock else SOLD_OUT) if is_sold else NOT_PUBLISHED,
             url=get_text(product, "permalink"),
@@ -53,7 +53,8 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
         described = read_attributes(
             row.title, options=_read_options(product), facts=_read_facts(product), price_words=price_words
         )
-        yield validate(add_terms(described.fill(row), product))
+        regular_price = _read_minor_units(prices, "regular_price")
+        yield validate(add_terms(described.fill(row), product, regular_price=regular_price))
 
 
 def _read_options(product: Mapping[str, Any]) -> list[Attribute]:
@@ -72,9 +73,9 @@ def _read_facts(product: Mapping[str, Any]) -> list[Attribute]:
     ]
 
 
-def _read_minor_units(prices: Any) -> str:
+def _read_minor_units(prices: Any, name: str) -> str:
     """Writes 2050 with two decimals as 20.50."""
-    digits, unit = get_text(prices, "price"), get_text(prices, "currency_minor_unit") or "2"
+    digits, unit = get_text(prices, name), get_text(prices, "currency_minor_unit") or "2"
     if not (digits.isascii() and digits.isdigit() and unit.isascii() and unit.isdigit() and len(digits) <= 18):
         return digits
     return f"{Decimal(digits).scaleb(-min(int(unit), MAX_MINOR_UNIT)):f}"

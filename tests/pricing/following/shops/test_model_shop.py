@@ -1,48 +1,70 @@
 """A shop changes at random, and reports by its list, webhooks and exports. We publish only what its visitors see."""
 
+import copy
 import random
 import re
 from decimal import Decimal
 from functools import partial
+from typing import NamedTuple
 
 import pytest
 from django.core import mail
 
 from jobs.testing import published
 from pricing.events import PRICE_CHANGED
-from pricing.models import Arrival, CatalogueSettings, Listing, Wine
+from pricing.models import AnyOffer, Arrival, CatalogueSettings, Listing, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import simple, with_sizes
 from tests.helpers.model_shops.shop import bottle_of, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
-from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
 
 pytestmark = pytest.mark.django_db(transaction=True)
 STEPS = 30
-# The shop's system, the factor from entered to shown prices, whether it geolocates, and whether we follow it.
+DISCOUNTS = (10, 15, 20, 30)  # 10% off a price with 20% VAT looks like 8% VAT, and 20% off like a price without 25%
+FOREIGN_VAT = (0, 19, 25)
+
+
+class SetUp(NamedTuple):
+    """`tax_factor` leads from entered to shown prices. Without the list, we cannot know of rules or foreign VAT."""
+
+    system: type = WooCommerceShop
+    tax_factor: str = "1"
+    geolocates: bool = False
+    is_followed: bool = True
+    has_plugin: bool = False
+    has_admin_abroad: bool = False
+
+
 SET_UPS = {
-    "geolocating": (WooCommerceShop, "1.2", True, True),
-    "net": (WooCommerceShop, "1.2", False, True),
-    "net, not followed": (WooCommerceShop, "1.19", False, False),
-    "gross": (WooCommerceShop, "1", False, True),
-    "gross, not followed": (WooCommerceShop, "1", False, False),
-    "shopify": (ShopifyShop, "1", False, True),
+    "geolocating": SetUp(tax_factor="1.2", geolocates=True),
+    "net": SetUp(tax_factor="1.2"),
+    "net, plugin, abroad": SetUp(tax_factor="1.2", has_plugin=True, has_admin_abroad=True),
+    "net, not followed": SetUp(tax_factor="1.19", is_followed=False),
+    "net, plugin, not followed": SetUp(tax_factor="1.2", has_plugin=True, is_followed=False),
+    "gross": SetUp(),
+    "gross, abroad": SetUp(has_admin_abroad=True),
+    "gross, plugin, abroad": SetUp(has_plugin=True, has_admin_abroad=True),
+    "gross, not followed": SetUp(is_followed=False),
+    "gross, plugin, not followed": SetUp(has_plugin=True, is_followed=False),
+    "shopify": SetUp(ShopifyShop),
 }
 
 
 class RandomMerchant:
     """Changes a shop. `is_unreported`: it has made a change of which we can learn only from the list."""
 
-    def __init__(self, shop, seed, *, geolocates, is_followed):
+    def __init__(self, shop, seed, set_up):
         self.shop, self.random = shop, random.Random(seed)
-        self.geolocates, self.is_followed = geolocates, is_followed
+        self.set_up, self.is_followed = set_up, set_up.is_followed
         self.is_unreported = False
+        self.earlier_discounts = set()  # since we last read the list for certain
         self.next_id = 100
         self.last_year = 2000
         self.copy = None
 
     def act(self):
-        if self.geolocates:
+        if self.set_up.geolocates:
             self.shop.has_location = self.random.random() < 0.3
         product = self.random.choice(self.shop.products)
         variant = self.random.choice(product.variants)
@@ -53,10 +75,14 @@ class RandomMerchant:
             actions += [self.check]
         if self.is_followed and self.shop.system == "woocommerce":
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
+        if self.is_followed and self.set_up.has_plugin:
+            actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
         action = self.random.choice(actions)
+        account = self._sign_in(action)
 
         ways = [self.promptly]
-        has_webhooks = action not in (self.export, self.check, self.change_unreported, self.change_copy)
+        silent = (self.export, self.check, self.change_unreported, self.change_copy)
+        has_webhooks = action not in (*silent, self.change_rule, self.change_rule_unseen)
         if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
             ways += [
                 self.promptly,
@@ -69,7 +95,28 @@ class RandomMerchant:
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
-        return f"{action.__name__} {variant.id} {way.__name__}"
+        return f"{action.__name__} {variant.id} {way.__name__} {account}"
+
+    def _sign_in(self, action):
+        """Chooses for whom the action's webhooks are written."""
+        shop = self.shop
+        shop.account = None
+        if self.set_up.has_admin_abroad and self.random.random() < 0.5:
+            shop.sign_in_abroad(self.random.choice(FOREIGN_VAT))
+        may_be_customer = self.is_followed or action in (self.buy, self.toggle_stock, self.toggle_sale, self.reprice)
+        if self.set_up.has_plugin and may_be_customer and self.random.random() < 0.4:
+            own_discount = self.random.choice((0, *DISCOUNTS))  # the plugin does not run on all pages of the admin
+            shop.account = Viewer(shop.webhook_viewer.tax_factor, own_discount)
+        return shop.account or ""
+
+    def possible_prices(self):
+        """Returns the prices on sale, also under the rules whose end we may not have seen."""
+        prices = set(self.shop.prices_on_sale())
+        for discount in self.earlier_discounts:
+            earlier = copy.copy(self.shop)
+            earlier.discount = discount
+            prices.update(earlier.prices_on_sale())
+        return prices
 
     def promptly(self, change):
         change()
@@ -153,12 +200,12 @@ class RandomMerchant:
             report()
 
     def duplicate(self, product, variant):
-        copy = self._add_like(product)
-        copy.status, copy.draft_name = "draft", f"{product.name} (Copy)"
-        self.shop.report_creation(copy)
+        draft = self._add_like(product)
+        draft.status, draft.draft_name = "draft", f"{product.name} (Copy)"
+        self.shop.report_creation(draft)
         assert not Wine.objects.filter(name__contains="Copy").exists()
-        copy.status, copy.draft_name = "publish", ""
-        self.rename(copy, variant)
+        draft.status, draft.draft_name = "publish", ""
+        self.rename(draft, variant)
 
     def bin_and_restore(self, product, _):
         self.shop.report_deletion(product)
@@ -169,6 +216,16 @@ class RandomMerchant:
         self.shop.products.remove(product)
         self._add_like(product)
         self.is_unreported = True
+
+    def change_rule_unseen(self, *_):
+        """Begins or ends a discount for all visitors, which sends no webhook."""
+        self.earlier_discounts.add(self.shop.discount)
+        self.shop.discount = 0 if self.shop.discount else self.random.choice(DISCOUNTS)
+        self.is_unreported = True
+
+    def change_rule(self, *_):
+        self.change_rule_unseen()
+        self.check()
 
     def change_copy(self, *_):
         """Tries a low price and a full stock on a staging copy, which keeps the products of the day it was made."""
@@ -196,19 +253,19 @@ class RandomMerchant:
     def check(self, *_):
         self.shop.check()
         self.is_unreported = False
+        self.earlier_discounts.clear()
 
 
 def open_shop(site, set_up, seed):
     """Returns the merchant of a shop that has sent all its products, and whose wines have alerts."""
-    system, tax_factor, geolocates, is_followed = SET_UPS[set_up]
     products = [simple(10, 1, 30), simple(11, 1, 34), simple(12, 2, 25), with_sizes(20, 3, 30, 64)]
-    if system is WooCommerceShop:
+    if set_up.system is WooCommerceShop:
         products.append(with_sizes(30, 4, 24, 50, shared_stock=2))
-        shop = WooCommerceShop(site, products, tax_factor=tax_factor)
+        shop = WooCommerceShop(site, products, tax_factor=set_up.tax_factor)
         shop.add_long_cache()
     else:
         shop = ShopifyShop(site, products)
-    if is_followed:
+    if set_up.is_followed:
         shop.follow()
     else:
         for product in products:
@@ -221,7 +278,7 @@ def open_shop(site, set_up, seed):
         if wine.size_ml == 750:
             watch_vintages(wine)
     shop.settle()
-    return RandomMerchant(shop, seed, geolocates=geolocates, is_followed=is_followed)
+    return RandomMerchant(shop, seed, set_up)
 
 
 def announced_prices():
@@ -245,7 +302,7 @@ def find_missed(arrivals):
 
 def run_shop(site, set_up, seed):
     """Checks each price and each email after each step. Returns the number of emails."""
-    merchant = open_shop(site, set_up, seed)
+    merchant = open_shop(site, SET_UPS[set_up], seed)
     shop, steps, emails = merchant.shop, [], 0
     possible = set(shop.prices_on_sale())
     seen = set(shop.offers())
@@ -253,13 +310,14 @@ def run_shop(site, set_up, seed):
         announced_before, mail.outbox = len(announced_prices()), []
         shop.pass_minutes(15)
         steps.append(merchant.act())
-        possible |= set(shop.prices_on_sale())
+        possible |= merchant.possible_prices()
         assert set(announced_prices()[announced_before:]) <= possible, steps
         true_prices = possible
         if not merchant.is_unreported:
             assert shop.offers() == shop.best_prices(), steps
             true_prices = possible = set(shop.prices_on_sale())
         assert set(emailed_prices()) <= {(wine.cuvee, wine.year, price) for wine, price in true_prices}, steps
+        assert not AnyOffer.objects.filter(tax="excluded").exists(), steps
         assert not find_missed(shop.offers().keys() - seen), steps
         seen.update(shop.offers())
         emails += len(emailed_prices())
@@ -273,7 +331,7 @@ def run_shop(site, set_up, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("set_up", ["geolocating", "net, not followed", "shopify"])
+@pytest.mark.parametrize("set_up", ["geolocating", "net, not followed", "gross, plugin, abroad", "shopify"])
 def test_emails_and_offers_are_true_of_a_shop_that_changes_at_random(site, set_up):
     assert run_shop(site, set_up, seed=1) > 0
 

@@ -262,6 +262,7 @@ def test_a_variation_that_the_list_lacks_waits_for_its_product(site, hidden):
     assert BOTTLE not in shop.offers()
     club.status, club.has_password = "publish", False
     shop.report_product(club)
+    shop.settle()  # we know no rate of VAT for it, so that webhook makes us read the list
     assert shop.offers()[BOTTLE] == 18
 
 
@@ -310,9 +311,11 @@ def test_variations_end_and_return_with_their_shared_stock_unless_they_have_thei
 
 
 def test_the_list_ends_a_product_that_only_a_webhook_has_brought(site):
-    shop = WooCommerceShop(site, [simple(11, 2, 25)], tax_factor="1.2")
+    shop = WooCommerceShop(site, [simple(11, 2, 25)])
     shop.follow()
-    shop.report_product(simple(12, 1, 10))
+    unlisted = simple(12, 1, 10)
+    untaxed = {"tax_status": "none"}  # any other new product would wait for the list
+    shop.send("product.updated", shop.document(unlisted, unlisted.variants[0]) | untaxed)
     assert BOTTLE in shop.offers()
     shop.pass_minutes(15)
     shop.check()

@@ -100,6 +100,7 @@ def test_a_copy_changes_no_offer_and_its_address_is_on_the_shops_page(site, clie
 @with_database
 def test_a_webhook_counts_if_it_names_the_shop_or_nobody_or_we_no_longer_follow_the_shop(site):
     shop = followed(site, tax_factor="1.2")
+    shop.report_product(shop.products[0])  # it displays the list's price, which tells us the rate of VAT
     reprice(shop, 20)
     assert shop.offers() == {BOTTLE: 24}
 

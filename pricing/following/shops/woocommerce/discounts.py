@@ -1,0 +1,102 @@
+"""Reads a plugin's discount in `price_html`. Pure.
+
+A discount plugin leaves the shop's own price in all other fields. It only strikes that out, and displays a lower one:
+
+    <del>£40.00</del> <ins>£34.00</ins>
+
+On top of WooCommerce's own sale, some plugins strike out the sale price, and others the regular one.
+"""
+
+from __future__ import annotations
+
+import operator
+import re
+from decimal import Decimal
+
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
+from pricing.following.product_pages.conditions import has_condition
+from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, ProductArea
+from pricing.following.product_pages.reductions import PERCENTAGE
+from pricing.following.product_pages.shown import AmountKind, ShownPrice
+from pricing.following.shops.woocommerce.price_html import list_prices, list_struck, read_area
+from pricing.money import CENT
+from pricing.money.amount_text import NUMBER, amount_of
+from pricing.money.tax_rates import differ_by_tax_rate, may_differ_by_tax, round_to_cent
+from pricing.names.bottle_sizes import UnclearSizeError
+
+# The shop's words after each of its prices, such as “ex VAT (£48.00 inc VAT)”.
+_SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.DOTALL)
+_RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
+
+
+def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
+    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`."""
+    area = _read_without_suffix(price_html)
+    if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
+        return None
+    price = _find_only_price(area, currency)
+    if price and price < round_to_cent(own):
+        return price
+    return None
+
+
+def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
+    """Returns the shop's own price with the VAT that a webhook displays, if a lower price replaces it."""
+    area = _read_without_suffix(price_html)
+    struck, prices = list_struck(area), list_prices(area, currency)
+    if not (struck and prices):
+        return None
+    current = prices[0].amount
+
+    # The struck amount is the regular price, or the entered one. Or it is a recommended price beside the shop's own.
+    readings = [(regular, struck[0]), (entered, struck[0]), (entered, current)]
+    if _RECOMMENDED.search(price_html):
+        readings.reverse()
+    own = round_to_cent(entered * _choose_tax_factor(readings))
+    return own if own - current > CENT else None
+
+
+def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:
+    """Returns the factor from an entered to a displayed amount, in the first reading that VAT explains best."""
+    for fits in (operator.eq, differ_by_tax_rate, may_differ_by_tax):
+        for entered, displayed in readings:
+            if fits(entered, displayed):
+                return displayed / entered
+    return Decimal(1)
+
+
+def find_only_price(currency: str, price_html: str) -> Decimal | None:
+    """Returns the current amount, if there is only one, and a single bottle costs that without a condition."""
+    return _find_only_price(_read_without_suffix(price_html), currency)
+
+
+def _find_only_price(area: ProductArea, currency: str) -> Decimal | None:
+    amounts = {shown.amount for shown in area.amounts if shown.kind is AmountKind.PRICE}
+    prices = list_prices(area, currency)
+    if len(amounts) != 1 or not prices:
+        return None
+    if any(has_condition(price, area) or _has_unknown_label(price) or _is_for_several(price) for price in prices):
+        return None
+    return prices[0].amount
+
+
+def _has_unknown_label(price: ShownPrice) -> bool:
+    """Returns whether a word before the amount may limit it, as “from” does in any language."""
+    number = next((each for each in NUMBER.finditer(price.caption) if amount_of(each) == price.amount), None)
+    if number is None:  # it is in a long sentence
+        return True
+    label = remove_known_words(PERCENTAGE.sub("", without_amount(price.caption[: number.end()], price.amount)))
+    return bool(shop_words.SALE_LABEL.sub("", label).strip())
+
+
+def _is_for_several(price: ShownPrice) -> bool:
+    try:
+        packing = shown_packing(without_amount(price.caption, price.amount))
+    except UnclearSizeError:
+        return True
+    return packing is not None and packing.pack > 1
+
+
+def _read_without_suffix(price_html: str) -> ProductArea:
+    return read_area(_SUFFIX.sub("", price_html[:MAX_HTML_LENGTH]))

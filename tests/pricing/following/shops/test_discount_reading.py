@@ -1,0 +1,129 @@
+"""A plugin's discount is read from `price_html`, in a list and in a webhook."""
+
+import json
+from decimal import Decimal
+
+import pytest
+
+from pricing.following.shops.woocommerce.terms import read_displayed_price
+from tests.helpers.catalogues.reading import whole
+from tests.helpers.catalogues.woocommerce import woo
+
+
+def suffix(words):
+    return f' <small class="woocommerce-price-suffix">{words}</small>'
+
+
+def sale(regular, current):
+    """Returns a sale as WooCommerce writes it. Some plugins let it write their discounts too."""
+    return f'<del aria-hidden="true">£{regular}</del> {after_struck(regular, current)}'
+
+
+def after_struck(regular, current):
+    return (
+        f'<span class="screen-reader-text">Ursprünglicher Preis: £{regular}.</span>'
+        f'<ins aria-hidden="true">£{current}</ins><span class="screen-reader-text">Aktuell: £{current}.</span>'
+    )
+
+
+def rule(own_html, current):
+    """Returns a discount as “Discount Rules” writes it."""
+    return f"<del>{own_html}</del>&nbsp;<ins>£{current}</ins>"
+
+
+BOTH_PRICES = rule("£40.00" + suffix("ex VAT (£48.00 inc VAT)"), "34.00") + suffix("ex VAT (£40.80 inc VAT)")
+
+
+def listed(price_html, *, regular="4000", **fields):
+    product = woo(1, "4000", price_html=price_html, **fields)
+    product["prices"]["regular_price"] = regular
+    [row] = whole(json.dumps(product), format="woocommerce-json")
+    return row
+
+
+@pytest.mark.parametrize(
+    ("price_html", "regular"),
+    [
+        (rule("£40.00", "34.00"), "4000"),
+        (rule("£40.00", "34.00"), ""),
+        (sale("40.00", "34.00"), "4000"),
+        (rule(after_struck("50.00", "40.00"), "34.00"), "5000"),
+        (rule(sale("50.00", "40.00"), "34.00"), "5000"),
+        (sale("50.00", "34.00"), "5000"),
+        (rule("£40.0000", "34.0000"), "4000"),
+        ("<del>40,00&nbsp;£</del> <ins>34,00&nbsp;£</ins>", "4000"),
+        ("<del>£40.00</del> Now only <ins>£34.00</ins> per bottle", "4000"),
+        ("<del>£40.00</del> -15% <ins>£34.00</ins>", "4000"),
+        (rule("£40.00", "34.00") + " You save £6.00 (15%)", "4000"),
+        (rule("£40.00", "34.00") + " (£45.33 / l)", "4000"),
+        (rule("£40.00", "34.00") + suffix("free delivery from 6 bottles"), "4000"),
+    ],
+)
+def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regular):
+    row = listed(price_html, regular=regular)
+    assert (row.price, row.own_price) == ("34.00", "40.00")
+
+
+@pytest.mark.parametrize(
+    "price_html",
+    [
+        sale("50.00", "40.00"),
+        "<del>RRP £48.00</del> £40.00",
+        "<del>RRP £48.00</del> £34.00",
+        "£34.00",
+        "£34.00 - £40.00",
+        "From £34.00",
+        "<del>£40.00</del>",
+        rule("£40.00", "0.00"),
+        rule("£40.00", "44.00"),
+        rule("£50.00", "44.00"),
+        "<del>£40.00</del> <ins>€34.00</ins>",
+        "<del>£40.00</del> <ins>£30.00 – £34.00</ins>",
+        "<del>£40.00</del> From <ins>£34.00</ins>",
+        "<del>£40.00</del> od <ins>£34.00</ins>",
+        "<del>£40.00</del> Wholesale Price: <ins>£34.00</ins>",
+        "<del>£40.00</del> 6+ <ins>£34.00</ins>",
+        rule("£40.00", "34.00") + " when you buy 6",
+        rule("£40.00", "34.00") + " each in a case of 6",
+        rule("£40.00", "34.00") + " (mix six)",
+        rule("£40.00", "34.00") + "<p>6 bottles or more</p>",
+        rule("£40.00", "34.00") + " for members",
+        rule("£40.00", "34.00") + " with code WINE",
+        rule("£40.00", "34.00") + " or £30.00 from 12 bottles",
+    ],
+)
+def test_any_other_display_leaves_the_price_of_a_list(price_html):
+    row = listed(price_html, regular="5000")
+    assert (row.price, row.own_price) == ("40.00", "")
+
+
+def test_a_discount_gets_the_vat_and_the_minimum_quantity_of_the_own_price():
+    taxed = listed(BOTH_PRICES)
+    case = listed(rule("£40.00", "34.00"), add_to_cart={"minimum": 6})
+    assert (taxed.price, taxed.own_price, taxed.tax) == ("40.80", "48.00", "included")
+    assert (case.price, case.own_price) == ("204.00", "240.00")
+
+
+@pytest.mark.parametrize(
+    ("regular", "price_html", "own", "discounted"),
+    [
+        pytest.param(40, rule("£40.00", "32.00"), "40", "32", id="20% off is not 25% VAT"),
+        pytest.param(40, rule("£40.00", "12.00"), "40", "12", id="more than any VAT"),
+        pytest.param(40, rule("£48.00", "43.20"), "48", "43.20", id="10% off a net price is not 8% VAT"),
+        pytest.param(40, rule("£39.66", "31.73"), "39.66", "31.73", id="from abroad"),
+        pytest.param(40, BOTH_PRICES, "48", "40.80", id="with both prices"),
+        pytest.param(50, rule(after_struck("60.00", "48.00"), "43.20"), "48", "43.20", id="on top of a sale"),
+        pytest.param(50, rule("£40.00", "32.00"), "40", "32", id="with only the sale price struck"),
+        pytest.param(50, sale("60.00", "43.20"), "48", "43.20", id="with only the regular price struck"),
+        pytest.param(40, "<del>£40.00</del> Wholesale Price: <ins>£32.00</ins>", "40", None, id="for a role"),
+        pytest.param(50, sale("50.00", "40.00"), "40", None, id="WooCommerce's own sale"),
+        pytest.param(48, sale("48.00", "40.00"), "40", None, id="one by the rate of VAT"),
+        pytest.param(42, sale("50.40", "48.00"), "48", None, id="one in a net shop"),
+        pytest.param(50, sale("49.58", "39.67"), "39.67", None, id="one from abroad"),
+        pytest.param(40, "<del>RRP £48.00</del> £40.00", "40", None, id="a recommended price"),
+        pytest.param(40, "<del>RRP £49.99</del> £48.00", "48", None, id="one beside a net price"),
+    ],
+)
+def test_a_webhook_tells_the_shops_own_price_from_a_discount(regular, price_html, own, discounted):
+    displayed = read_displayed_price(Decimal(40), Decimal(regular), "GBP", price_html)
+    assert (displayed.own, displayed.discounted) == (Decimal(own), discounted and Decimal(discounted))

@@ -1,0 +1,145 @@
+"""We publish a plugin's discount for all visitors, but no discount or VAT that only a webhook's account gets."""
+
+import re
+from decimal import Decimal
+
+import pytest
+from django.core import mail
+
+from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Wine
+from tests.helpers import cast
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+BOTTLE = ShopWine(1, 750)
+gross_and_net = pytest.mark.parametrize(("entered", "tax_factor"), [(48, "1"), (40, "1.2")])
+
+
+def followed(site, product, **options):
+    """Returns a shop whose bottle costs visitors $48, and has an alert for any lower price."""
+    shop = WooCommerceShop(site, [product], **options)
+    shop.follow()
+    cast.alert("47.99", wine=Wine.objects.get(size_ml=750))
+    shop.settle()
+    return shop
+
+
+def emailed(shop):
+    shop.settle()
+    return [re.search(r"\$([0-9.]+\d)", email.subject)[1] for email in mail.outbox]
+
+
+def reprice(shop, product, entered):
+    product.variants[0].regular = Decimal(entered)
+    return shop.report_variant(product, product.variants[0])["results"][0]
+
+
+@gross_and_net
+def test_a_rule_for_all_is_emailed_and_lasts_until_the_list_shows_its_end(site, entered, tax_factor):
+    shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
+    shop.discount = 20
+    shop.check()
+    assert emailed(shop) == ["38.40"]
+
+    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
+    shop.send_export()
+    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: Decimal("38.40")}, 0)
+
+    shop.discount = 0
+    shop.check()
+    assert (shop.offers(), emailed(shop)) == ({BOTTLE: 48}, ["38.40"])
+
+
+@gross_and_net
+@pytest.mark.parametrize(("for_all", "emails"), [(20, ["38.40"]), (0, [])])
+def test_the_list_tells_at_once_whether_a_webhooks_discount_is_for_all(site, entered, tax_factor, for_all, emails):
+    shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
+    shop.discount, shop.account = for_all, Viewer(shop.tax_factor, 20)
+    shop.report_product(wine)
+    assert shop.offers() == {BOTTLE: 48}
+    assert (emailed(shop), ListWait.objects.count()) == (emails, 0)
+
+
+@gross_and_net
+@pytest.mark.parametrize("vat", [0, 19])
+def test_from_abroad_a_change_of_stock_is_no_drop_and_a_real_one_arrives_at_once(site, entered, tax_factor, vat):
+    shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
+    shop.sign_in_abroad(vat)
+    shop.report_product(wine)
+    assert emailed(shop) == []
+    reprice(shop, wine, entered * Decimal("0.9"))
+    assert emailed(shop) == ["43.20"]
+
+
+def test_a_net_shop_needs_its_list_only_for_the_first_change_of_a_price(site):
+    shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
+    assert reprice(shop, wine, 35)["reason"] == "tax unclear"
+    assert (emailed(shop), AnyOffer.objects.get().tax) == (["42.00"], "included")
+    assert reprice(shop, wine, 30)["applied"]
+    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 36}, None)
+
+
+def test_a_cached_list_with_a_new_discount_does_not_bring_back_a_sold_out_wine(site):
+    shop = followed(site, wine := simple(11, 1, 48))
+    shop.discount = 20
+    with shop.cached_list():
+        wine.variants[0].stock = 0
+        shop.report_product(wine)
+        shop.check()
+    assert (shop.offers(), emailed(shop)) == ({}, [])
+
+
+def test_the_webhook_of_a_product_does_not_end_the_doubt_about_its_variation(site):
+    shop = followed(site, wine := with_sizes(20, 1, 50, 100))
+    reprice(shop, wine, 48)
+    shop.settle()
+    shop.discount = 20
+    reprice(shop, wine, 45)
+    shop.report_product(wine)
+    assert shop.offers()[BOTTLE] == 48
+    assert emailed(shop) == ["36.00"]
+
+
+@pytest.mark.parametrize("seen_by", ["list", "webhook from abroad"])
+def test_a_variation_does_not_return_with_a_price_that_visitors_no_longer_or_never_saw(site, seen_by):
+    shop = followed(site, wine := with_sizes(20, 1, 50, 100, shared_stock=1))
+    reprice(shop, wine, 60)
+    shop.discount = 10 if seen_by == "list" else 0
+    shop.check()
+    wine.shared_stock = 0
+    shop.report_product(wine)
+    if seen_by == "webhook from abroad":
+        shop.sign_in_abroad(19)
+        shop.report_variant(wine, wine.variants[0])
+    shop.pass_minutes(15)
+
+    shop.discount, shop.account, wine.shared_stock = 0, None, 5
+    shop.report_product(wine)
+    assert shop.offers().get(BOTTLE) in (None, 60)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 60
+
+
+@gross_and_net
+def test_a_shop_that_we_do_not_follow_keeps_its_own_price_and_its_vat(site, entered, tax_factor):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, entered)], tax_factor=tax_factor)
+    shop.account = Viewer(shop.tax_factor, 20)
+    shop.report_product(wine)
+    assert shop.offers() == {BOTTLE: 48}
+    assert not AnyOffer.objects.filter(tax="excluded").exists()
+
+
+@pytest.mark.parametrize(("discount", "price"), [(20, 32), (0, 40)])
+def test_the_next_list_corrects_a_discount_that_is_stored_as_a_price_without_vat(site, discount, price):
+    shop = WooCommerceShop(site, [simple(11, 1, 40), simple(12, 2, 30), simple(13, 3, 30)])
+    CatalogueSettings.objects.create(merchant=shop.merchant, smallest_share=1)
+    shop.follow()
+    Listing.objects.filter(price=40).update(price=32, entered_price=40, shown_price=32, price_digest=None)
+    Listing.objects.filter(system_id="woocommerce/13").update(entered_price=36)
+    AnyOffer.objects.filter(price_usd=40).update(price_usd=32, tax="excluded")
+    shop.products.pop()  # its stored prices outlast it
+    shop.discount = discount
+    shop.check()
+    assert shop.offers()[BOTTLE] == price
+    assert not AnyOffer.objects.filter(tax="excluded").exists()
