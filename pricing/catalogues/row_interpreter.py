@@ -71,11 +71,13 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         return RejectedRow(raw.line, "availability", str(error), raw.source_id)
     if raw.wine_id and not _WINE_ID.fullmatch(raw.wine_id):
         return RejectedRow(raw.line, "wine_id", "Wine IDs start with wn_, for example wn_4417.", raw.source_id)
-    price, currency = None, settings.currency
+    price, own_price, currency = None, None, settings.currency
     if not is_no_price(raw.price):
         try:
             currency = read_currency(raw.price, row_currency=raw.currency, default=settings.currency)
             price = read_price(raw.price, style, currency=currency, unit=settings.unit)
+            if raw.own_price:
+                own_price = read_price(raw.own_price, style, currency=currency, unit=settings.unit)
         except InvalidCurrencyError as error:
             return RejectedRow(raw.line, "currency", str(error), raw.source_id)
         except InvalidPriceError as error:
@@ -98,15 +100,15 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         quantity=read_quantity(raw.availability),
         system_id=raw.system_id,
         handle=raw.handle,
-        pair=_make_pair(price, raw),
+        pair=_make_pair(price, own_price, raw.price_as),
     )
 
 
-def _make_pair(price: Decimal | None, raw: RawRow) -> PricePair | None:
-    if price and raw.price_as == AS_ENTERED:
+def _make_pair(price: Decimal | None, own_price: Decimal | None, price_as: str) -> PricePair | None:
+    if price and price_as == AS_ENTERED:
         return PricePair(entered=price)
-    if price and raw.own_price:
-        return PricePair(shown=Decimal(raw.own_price), discounted=price)
-    if price and raw.price_as == AS_SHOWN:
+    if price and own_price:
+        return PricePair(shown=own_price, discounted=price)
+    if price and price_as == AS_SHOWN:
         return PricePair(shown=price)
     return None

@@ -331,7 +331,7 @@ def run_shop(site, set_up, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("set_up", ["geolocating", "net, not followed", "gross, plugin, abroad", "shopify"])
+@pytest.mark.parametrize("set_up", ["geolocating", "net, plugin, not followed", "gross, plugin, abroad", "shopify"])
 def test_emails_and_offers_are_true_of_a_shop_that_changes_at_random(site, set_up):
     assert run_shop(site, set_up, seed=1) > 0
 
