@@ -39,7 +39,8 @@ def test_the_webhooks_of_a_followed_woocommerce_are_in_the_currency_of_its_list(
     follow(open_shop("woocommerce", count=1, currency="EUR"))
     merchant, now = Merchant.objects.get(), timezone.now() + timedelta(seconds=1)
     headers = {"x-wc-webhook-topic": "product.updated"}
-    document = parse_json(json.dumps(woo_product(price="157.50", price_html="189,00&nbsp;&euro;")).encode())
+    untaxed = woo_product(price="189.00", price_html="189,00&nbsp;&euro;") | {"tax_status": "none"}  # needs no list
+    document = parse_json(json.dumps(untaxed).encode())
     record_update(merchant, adapt(headers, document, currency=merchant.currency, now=now), {}, now)
     assert "189.00 EUR" in quoted().values()
 
