@@ -101,24 +101,44 @@ def test_the_webhook_of_a_product_does_not_end_the_doubt_about_its_variation(sit
     assert emailed(shop) == ["36.00"]
 
 
-@pytest.mark.parametrize("seen_by", ["list", "webhook from abroad"])
-def test_a_variation_does_not_return_with_a_price_that_visitors_no_longer_or_never_saw(site, seen_by):
+def sell_out_shared_stock(site, *, discount):
+    """Returns a shop whose variation has sold out, and whose own price of $60 we know as entered."""
     shop = followed(site, wine := with_sizes(20, 1, 50, 100, shared_stock=1))
+    shop.discount = discount
     reprice(shop, wine, 60)
-    shop.discount = 10 if seen_by == "list" else 0
-    shop.check()
+    shop.settle()
     wine.shared_stock = 0
     shop.report_product(wine)
-    if seen_by == "webhook from abroad":
-        shop.sign_in_abroad(19)
-        shop.report_variant(wine, wine.variants[0])
-    shop.pass_minutes(15)
+    return shop
 
-    shop.discount, shop.account, wine.shared_stock = 0, None, 5
-    shop.report_product(wine)
-    assert shop.offers().get(BOTTLE) in (None, 60)
+
+def restock(shop):
+    """Returns the variation's price right after its product's webhook, and after any reading of the list."""
+    shop.pass_minutes(15)
+    shop.products[0].shared_stock = 5
+    shop.report_product(shop.products[0])
+    at_once = shop.offers().get(BOTTLE)
     shop.settle()
-    assert shop.offers()[BOTTLE] == 60
+    return at_once, shop.offers()[BOTTLE]
+
+
+def test_only_the_list_brings_back_a_variation_that_had_a_discount(site):
+    shop = sell_out_shared_stock(site, discount=10)
+    assert restock(shop) == (None, 54)
+
+
+def test_a_variation_does_not_return_with_a_discount_that_has_ended(site):
+    shop = sell_out_shared_stock(site, discount=10)
+    shop.discount = 0
+    shop.check()
+    assert restock(shop) == (60, 60)
+
+
+def test_a_variation_does_not_return_with_another_countrys_vat(site):
+    shop = sell_out_shared_stock(site, discount=0)
+    shop.sign_in_abroad(19)
+    shop.report_variant(shop.products[0], shop.products[0].variants[0])
+    assert restock(shop) == (60, 60)
 
 
 @gross_and_net
