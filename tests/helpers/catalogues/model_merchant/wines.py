@@ -1,0 +1,45 @@
+"""Lists the wines that the model merchant sells."""
+
+from decimal import Decimal
+from typing import NamedTuple
+
+
+class Stock(NamedTuple):
+    """A wine on sale. `vintage` is None for a non-vintage wine, and `count` is the bottles in its case."""
+
+    name: str
+    vintage: int | None
+    size_ml: int
+    count: int
+    bottle_price: Decimal
+
+
+# Each list has these. Standard bottles show the unit of a column.
+BOTTLES = (
+    Stock("Château Lestage Listrac", 2016, 750, 12, Decimal("62.00")),
+    Stock("Hollin Barolo", 2010, 750, 6, Decimal("148.50")),
+    Stock("Marten Rioja Reserva", 2018, 750, 12, Decimal("19.90")),
+    Stock("Falk Riesling", 2021, 750, 6, Decimal("24.25")),
+)
+OTHER_SIZES = (
+    Stock("Hollin Barolo", 2010, 1_500, 3, Decimal("310.00")),
+    Stock("Château Ambrecourt Sauternes", 2009, 375, 24, Decimal("48.00")),
+    Stock("Château Lestage Listrac", 2015, 1_500, 1, Decimal("139.50")),
+)
+# Without a unit, each of these numbers could mean another size too.
+RARE_SIZES = (
+    Stock("Rivetto Vin Santo", 2012, 500, 6, Decimal("35.75")),
+    Stock("Aldana Malbec", 2017, 3_000, 1, Decimal("260.00")),
+    Stock("Ferrand Hermitage", 2018, 5_000, 1, Decimal("640.00")),
+    Stock("Ferrand Cornas", 2019, 6_000, 1, Decimal("815.00")),
+    Stock("Château Brovane Pauillac", 2016, 15_000, 1, Decimal("2450.00")),
+)
+# Two releases are two wines.
+RELEASES = {
+    2012: Stock("Duval Champagne Brut", None, 750, 6, Decimal("72.00")),
+    2024: Stock("Duval Champagne Brut", None, 750, 6, Decimal("48.00")),
+}
+RELEASE_REMARKS = ("({} Release)", "{} Release", "Release {}", "(Release {})", "(Disgorged {})")
+# The manual names the first two. The others count only beside a column for the vintage.
+KNOWN_REMARKS = ("(2024 release)", "(Disgorged Apr 2022)")
+OTHER_REMARKS = ("(Late Release 2022)", "(Ex Chateau 2023)", "(2022 Disgorged)", "[Dispo Mai 2025]", "(mise 2023)")
