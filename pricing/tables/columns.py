@@ -41,6 +41,7 @@ class Kind:
     several: bool = False  # a sheet may have several such columns
     unless: tuple[str, ...] = ()  # words that rule out `words` and `by_cells`
     proves: Callable[[Sequence[str]], bool] | None = None  # a stricter test of all cells, for `by_cells`
+    is_money: bool = False  # no column that is named as a date has this kind
 
     def plus(self, *names: str) -> Kind:
         return replace(self, names=(*self.names, *map(normalize_name, names)))
@@ -131,6 +132,8 @@ def most(cells: Sequence[str], test: Callable[[str], object]) -> bool:
 def _guess(column: Column, cells: Sequence[str], kinds: Sequence[Kind]) -> tuple[Column, int]:
     """Returns the column with its most likely kind, and its rank among columns with the same evidence."""
     name = read_name(column.name)
+    if name.is_date:
+        kinds = [kind for kind in kinds if not kind.is_money]
     proven = next((kind for kind in kinds if _is_proven(kind, name, cells)), None)
     if named := _by_name(name, kinds, cells):
         kind, rank = named

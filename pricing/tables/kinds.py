@@ -300,6 +300,7 @@ PRICE = Kind(
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta"),
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta, tarif"),
     is_amount,
+    is_money=True,
 )
 # Its words say of any amount that it is for one item. headers.py reads “per bottle” and “per case”.
 UNIT_PRICE = Kind(

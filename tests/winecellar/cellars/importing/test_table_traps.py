@@ -398,3 +398,14 @@ def test_a_colour_stays_in_the_name_beside_a_producer_or_a_cuvee():
 
 def test_the_colour_of_a_label_does_not_replace_that_of_the_wine():
     assert lots(table("Wine,Label,Colour,Qty", "Musar,white,red,1"), "colour") == [("Musar", 1, "red")]
+
+
+@pytest.mark.parametrize("name", ["Einkaufsdatum", "Innkjopsdato", "Paid on", "Fecha precio", "Wertdatum", "Kaufjahr"])
+def test_a_column_that_is_named_as_a_date_is_never_a_price(name):
+    parsed = table(f"Name,Jahrgang,Bestand,Einkaufspreis_CHF,{name}", "Musar,2016,2,,45300")
+    assert lots(parsed, "paid", "imported_value") == [("Musar", 2, None, None)]
+
+
+@pytest.mark.parametrize("name", ["Cost to date", "Price on purchase date", "Preis am Kaufdatum"])
+def test_a_price_at_a_date_is_a_price(name):
+    assert lots(table(f"Wine,Bottles,{name}", "Musar,1,45"), "paid") == [("Musar", 1, D(45))]

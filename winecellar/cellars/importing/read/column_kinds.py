@@ -138,6 +138,7 @@ PURCHASE = (
         (*kinds.COST.words, *kinds.PRICE.words, "kauf", "kosten", "koop"),
         kinds.is_amount,
         unless=OF_THE_MARKET + _split("sale, vente, verkauf, target, max"),
+        is_money=True,
     ),
     Kind(
         "paid_total",
@@ -196,6 +197,7 @@ PURCHASE = (
             """my, own, mein, eigener, date, rating, score, money, gain, loss, profit, change, increase, difference,
             diff, growth, valoracion, purchase, paid, cost, ph, drunk, consumed"""
         ),
+        is_money=True,
     ),
     _kind("market_total", "Market value of the row", "total market price, total value", fits=kinds.is_amount),
     _kind(

@@ -218,6 +218,8 @@ class _Chooser:
 def _is_money(column: Column, sheet: WholeSheet) -> bool:
     if column.kind:
         return column.kind in TOPICS
+    if read_name(column.name).is_date:
+        return False
     return bool(column.name) and most(sheet.values(column.place), kinds.is_amount)
 
 
