@@ -104,6 +104,7 @@ CASE_ROWS = (
     "Rows that name a case: {count}. We read each price as that of the whole case. If it is for one bottle, the column"
     " must be used as “Price per bottle”."
 )
+EXAMPLE_CASE = "The row names a case: “{cell}”."
 EXAMPLE_CHEAPEST = "The cheapest."
 EXAMPLE_DEAREST = "The dearest."
 EXAMPLE_NOT_STATED = "not stated"

@@ -44,7 +44,8 @@ class ChangedRow(NamedTuple):
 ROW_DIGESTS = rf"""
 hashtextextended(concat_ws(E'\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, s.wine_id,
                            nullif(s.producer, ''), nullif(s.category, ''), s.tax, s.terms, s.price_per,
-                           nullif(s.tags, ''), nullif(s.system_id, ''), nullif(s.handle, '')),
+                           nullif(s.tags, ''), nullif(s.system_id, ''), nullif(s.handle, ''),
+                           s.pack, s.unclear),
                  %(reading)s) AS details,
 hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability,
                            {", ".join(f"s.{name}" for name in DETAILS_IN_FILES)}), %(reading)s) AS price_digest

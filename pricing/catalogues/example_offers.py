@@ -18,6 +18,7 @@ from pricing.names.listed import ListedPrice
 from pricing.names.products import is_mixed_case, is_wine
 
 MAX_NAME_LENGTH = 120
+MAX_CELL_LENGTH = 40
 
 
 class ShownOffer(NamedTuple):
@@ -51,7 +52,8 @@ def describe(picked: PickedRow, interpreter: RowInterpreter, now: datetime) -> d
 
     assert read.price is not None
     bottle_price = details.terms.per_bottle(read.price)
-    return example | {"bottle_price": str(bottle_price), "currency": read.currency, "note": _describe_rank(picked)}
+    note = f"{_describe_case(picked)} {_describe_rank(picked)}".strip()
+    return example | {"bottle_price": str(bottle_price), "currency": read.currency, "note": note}
 
 
 def show(example: Mapping[str, Any]) -> ShownOffer:
@@ -83,6 +85,10 @@ def _find_obstacle(read: ListedPrice) -> str:
     if read.price is None:
         return labels.EXAMPLE_NO_PRICE
     return ""
+
+
+def _describe_case(picked: PickedRow) -> str:
+    return labels.EXAMPLE_CASE.format(cell=picked.case_cell[:MAX_CELL_LENGTH]) if picked.case_cell else ""
 
 
 def _describe_rank(picked: PickedRow) -> str:

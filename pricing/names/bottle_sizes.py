@@ -55,6 +55,9 @@ LITRE_FRACTIONS_ML = {"1/4": 250, "3/8": 375, "1/2": 500, "3/4": 750}
 UNCLEAR_BARE = frozenset({100, 300, 600, 2000})  # without a unit these may be millilitres, centilitres or a vintage
 ROUNDED_ML = {190: 187, 370: 375, 380: 375}  # lists with two decimals: 0.38 l
 OUNCE_ML = Decimal("29.5735")  # US fluid ounce. Labels round it, so the nearest size within 1% counts.
+UNIT_MISSING = "The unit is missing. Write the size like 75cl."
+COUNT_MISSING = "The number of bottles in the case is missing."
+BOTTLE_OR_CASE = "The price may be for one bottle or for several."
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,16 +77,19 @@ class UnknownSizeError(UnclearSizeError):
 
 
 @lru_cache(maxsize=500)  # a column has few different sizes
-def read_packing(text: str) -> Packing:
+def read_packing(text: str, count: int = 0) -> Packing:
     """Reads a text about the size alone, such as a cell or the name of a variant. Raises UnclearSizeError.
 
     Numbers without a unit mean what they usually do in price lists: `750` millilitres, `75` centilitres, `0.75` litres.
+    `count` is the number of bottles, if another cell has it.
     """
     if bare := _BARE.fullmatch(text.strip()):
-        return Packing(1, _size_without_unit(Decimal(bare[1].replace(",", "."))))
+        return Packing(_check_count(count or 1), _size_without_unit(Decimal(bare[1].replace(",", "."))))
     facts = _SizeParser(_ALONE, text)
     if facts.rest.strip(" ,.;:()[]/+&"):
         raise UnclearSizeError("The text contains more than a size.")
+    if count:
+        facts.packs = (facts.packs - {1}) | {count}  # a case has six of “1 x 75cl”
     found = facts.packing()
     if found is None:
         raise UnclearSizeError("The bottle size is missing.")
@@ -113,6 +119,16 @@ def has_unknown_size(title: str) -> bool:
 
 def states_weight(title: str) -> bool:
     return bool(_WEIGHT.search(fold(title)))
+
+
+@lru_cache(maxsize=500)
+def names_size(text: str) -> bool:
+    """Returns whether a text says how large a bottle is: True for “3 x 150cl”, but not for “OWC 3”."""
+    return len(text) <= MAX_TEXT_LENGTH and bool(_SizeParser(_ALONE, text).sizes)
+
+
+def begins_with_unit(text: str) -> bool:
+    return bool(re.match(rf"\s*{_ANY_UNIT}{_UNIT_END}", fold(text)))
 
 
 def names_one_bottle(text: str) -> bool:
@@ -359,13 +375,11 @@ class _SizeParser:
         if len(self.packs) > 1:
             raise UnclearSizeError("There are different pack sizes.")
         if self.found_case and not self.packs and not _IN_OWN_CASE.search(self.folded):
-            raise UnclearSizeError("The number of bottles in the case is missing.")
-        pack = next(iter(self.packs), 1)
-        if not 1 <= pack <= MAX_PACK:
-            raise UnclearSizeError(f"A pack has 1 to {MAX_PACK} bottles.")
+            raise UnclearSizeError(COUNT_MISSING)
+        pack = _check_count(next(iter(self.packs), 1))
         is_loose = self.is_title and not self.found_case and _LOOSE_COUNT.search(self.folded)
         if pack > 1 and (is_loose or _OTHER_COUNT.search(self.folded) or _PER_BOTTLE.search(self.folded)):
-            raise UnclearSizeError("The price may be for one bottle or for several.")
+            raise UnclearSizeError(BOTTLE_OR_CASE)
         return Packing(pack, self._size())
 
     def _size(self) -> int:
@@ -375,6 +389,12 @@ class _SizeParser:
         if len(possible) > 1:
             raise UnclearSizeError(f"The size is unclear: {' or '.join(f'{size} ml' for size in sorted(possible))}.")
         return next(iter(possible))
+
+
+def _check_count(pack: int) -> int:
+    if not 1 <= pack <= MAX_PACK:
+        raise UnclearSizeError(f"A pack has 1 to {MAX_PACK} bottles.")
+    return pack
 
 
 def _possible_sizes(number: str, unit_ml: int) -> frozenset[int]:
@@ -405,7 +425,7 @@ def _size_without_unit(number: Decimal) -> int:
     else:
         possible = KNOWN_ML & {int(number)} or KNOWN_ML & {int(number) * 10} if whole else frozenset()
     if len(possible) != 1:
-        raise UnclearSizeError("The unit is missing. Write the size like 75cl.")
+        raise UnclearSizeError(UNIT_MISSING)
     return next(iter(possible))
 
 

@@ -66,7 +66,8 @@ class Description:
 
     @cached_property
     def clean_title(self) -> str:
-        return clean_title(self.title, has_vintage=self.vintage is not None, size_ml=self.size_ml)
+        has_vintage, is_non_vintage = self.vintage is not None, self.vintage == NON_VINTAGE
+        return clean_title(self.title, has_vintage=has_vintage, size_ml=self.size_ml, is_non_vintage=is_non_vintage)
 
     @cached_property
     def name(self) -> WineName:

@@ -19,6 +19,7 @@ from pricing.names.details import (
     RELEASE,
     SEVERAL_YEARS,
     SHORT_YEAR,
+    YEAR,
     find_scores,
     find_years,
 )
@@ -56,11 +57,12 @@ _TELLING_WORDS = re.compile(r"label|etiket|etiquet|capsule|kapsel|damage|shoulde
 
 
 @lru_cache(maxsize=30_000)
-def clean_title(title: str, *, has_vintage: bool, size_ml: int) -> str:
+def clean_title(title: str, *, has_vintage: bool, size_ml: int, is_non_vintage: bool = False) -> str:
     """Returns the name in a title, as it is written.
 
     Years stay unless the listing `has_vintage`, and so does a size that contradicts `size_ml`. They keep a listing
-    such as “Ornellaia 09/10” apart from others.
+    such as “Ornellaia 09/10” apart from others. They also stay if the wine `is_non_vintage` or its title says so, since
+    each release may be another blend.
     """
     title = " ".join(unicodedata.normalize("NFC", title).translate(FOOTNOTE).split())
     folded = fold_in_place(title)
@@ -69,11 +71,15 @@ def clean_title(title: str, *, has_vintage: bool, size_ml: int) -> str:
     spans += [*_find_shop_words(title), *find_term_words(folded)]
     if (sizes := find_packing_words(folded)) and _agrees(title, size_ml):
         spans += sizes
-    if has_vintage:
+    non_vintage_words = [found.span() for found in NV_WORDS.finditer(folded)]
+    drops_years = has_vintage and not (is_non_vintage or non_vintage_words)
+    if drops_years:
         spans += [release.span() for release in RELEASE.finditer(folded)]
-    spans += _find_notes(folded, spans)
-    if has_vintage:
+    spans += _find_notes(folded, spans, keeps_years=not drops_years)
+    if drops_years:
         spans += _find_vintages(blank(folded, spans))
+    elif has_vintage:
+        spans += non_vintage_words
     return remove(title, spans)
 
 
@@ -90,13 +96,14 @@ def _find_shop_words(title: str) -> Iterator[Span]:
             yield found[first].start(), found[end - 1].end()
 
 
-def _find_notes(folded: str, removed: list[Span]) -> list[Span]:
+def _find_notes(folded: str, removed: list[Span], *, keeps_years: bool) -> list[Span]:
     """Returns the brackets that are about terms, size or packaging: nothing is left of “(original case)”."""
-    return [
-        brackets.span()
-        for brackets in _BRACKETS.finditer(blank(folded, removed))
-        if any(brackets.start() < start < brackets.end() for start, _ in removed) and not _is_telling(brackets[0])
-    ]
+    notes = []
+    for brackets in _BRACKETS.finditer(blank(folded, removed)):
+        is_note = any(brackets.start() < start < brackets.end() for start, _ in removed)
+        if is_note and not (_is_telling(brackets[0]) or (keeps_years and YEAR.search(brackets[0]))):
+            notes.append(brackets.span())
+    return notes
 
 
 def _is_telling(text: str) -> bool:
@@ -117,4 +124,4 @@ def _find_vintages(folded: str) -> list[Span]:
     years = find_years(folded) or list(SHORT_YEAR.finditer(folded))
     if len(years) > 1:
         years = [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]
-    return [found.span() for found in (*years, *SEVERAL_YEARS.finditer(folded), *NV_WORDS.finditer(folded))]
+    return [found.span() for found in (*years, *SEVERAL_YEARS.finditer(folded))]

@@ -38,6 +38,14 @@ ABOUT_STOCK = split_names(
     """track inventory, track stock, stock track, tracking, tracker, stockable, laststock, enabled, config, alert,
     notify, threshold, increment, decimal, depends, only, type, note, notes, since, updated"""
 )
+NOT_THE_PRICE = (
+    kinds.COST.words
+    + kinds.ROW_PRICE.words
+    + split_names(
+        """old, was, previous, former, compare, alter, ancien, glass, glas, verre, copa, calice, shipping, delivery,
+        versand, deposit, pfand, change, date, code, group, level, kg, jamforpris, estimate, bid, hammer"""
+    )
+)
 RANKS = ("cru", "bottling")  # may as well hold “Grand Cru Classé”, which belongs to no name
 VINEYARDS = tuple(name for name in kinds.VINEYARD.names if name not in RANKS)
 
@@ -119,12 +127,7 @@ KINDS: tuple[Kind, ...] = (
         + split_names(
             "fob, pvp, vk, evp, uvp, rrp, msrp, retail, pu, salgspris, utpris, normalpris, listepris, listino"
         ),
-        unless=kinds.COST.words
-        + kinds.ROW_PRICE.words
-        + split_names(
-            """old, was, previous, former, compare, alter, ancien, glass, glas, verre, copa, calice, shipping, delivery,
-            versand, deposit, pfand, change, date, code, group, level, kg, jamforpris, estimate, bid, hammer"""
-        ),
+        unless=NOT_THE_PRICE,
         several=True,
     ),
     Kind(ColumnKind.BOTTLE_PRICE, "Price per bottle"),

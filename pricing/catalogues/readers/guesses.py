@@ -14,6 +14,7 @@ from pricing.catalogues.readers.name_columns import find_name_columns, use_brand
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import is_pack, is_pack_cell, try_read_packing
 from pricing.catalogues.readers.scanned_sheet import ScannedSheet
+from pricing.catalogues.readers.size_cells import have_counts_and_sizes
 from pricing.catalogues.readers.tax_cells import read_tax_cell
 from pricing.names.details import find_years
 from pricing.names.stated_terms import NO_TERMS
@@ -94,6 +95,8 @@ def _adopt(column: Column, cells: list[str], places: Mapping[str, int]) -> str:
     name = read_name(column.name)
     if name.terms != NO_TERMS and not name.bare and ColumnKind.TAX not in places and _has_terms(column, cells):
         return ColumnKind.TAX
+    if column.evidence is Evidence.NONE and ColumnKind.PACK not in places and have_counts_and_sizes(cells):
+        return ColumnKind.PACK
     if column.resembles == ColumnKind.SIZE and ColumnKind.PACK not in places and ColumnKind.SIZE in places:
         is_counted = column.evidence is Evidence.NAME and most(cells, is_pack_cell)
         return ColumnKind.PACK if is_counted or any(map(is_pack, cells)) else ""
@@ -119,4 +122,6 @@ def _find_price(columns: list[Column], sheet: Sheet) -> list[Column]:
 
 
 def _has_money(column: Column, cells: list[str]) -> bool:
-    return column.per != PER_LITRE and most(cells, is_amount) and any(map(_MONEY.search, cells))
+    if column.per == PER_LITRE or read_name(column.name).is_date:
+        return False
+    return most(cells, is_amount) and any(map(_MONEY.search, cells))

@@ -60,7 +60,8 @@ class Lookalikes:
     def add(self, row: RawRow, cells: Sequence[str]) -> None:
         gtin, price = crc32(row.gtin.encode()), crc32(row.price.encode())
         own_cells = [_digest(cells[place]) for place in self.places]
-        wine = (row.producer, row.title, row.vintage, row.size, row.category, row.terms, row.tax, row.lwin, row.wine_id)
+        bottling = (row.vintage, row.size, row.pack)
+        wine = (row.producer, row.title, *bottling, row.category, row.terms, row.tax, row.lwin, row.wine_id)
         earlier = self._first_rows.add("\x1f".join(wine).casefold(), array("I", [gtin, price, *own_cells]).tobytes())
         if earlier is None:
             return

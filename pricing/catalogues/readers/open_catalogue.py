@@ -133,7 +133,8 @@ class Catalogue:
         finally:
             report.rows, report.headings = duplicates.rows - rows_before, builder.headings
             report.cases = len(builder.cases.rows)
-            report.examples = examples.pick(also=builder.cases.list_examples(report.rows))
+            doubted = builder.cases.list_examples(report.rows)
+            report.examples = examples.pick(also=doubted, cases=builder.case_examples.list_all())
 
     def _ask_about_sheet(
         self, builder: RowBuilder, report: SheetReport, rows_before: int, repeated_before: int

@@ -1,33 +1,45 @@
-"""Combines several fields of a row into one size, such as `6 x 75cl`. Pure."""
+"""Reads the number of bottles that a row's price is for, and keeps it beside the size of one bottle. Pure."""
 
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 
-# A pack never becomes a single bottle. Texts that cannot be read stay in the size, which is then unclear.
 _BOTTLES = re.compile(r"0*([0-9]{1,3})(?:[.,]0+)?", re.ASCII)  # some programs write `6.0`
 MAX_USUAL_PACK = 48
+UNREADABLE_COUNT = "We cannot read the number of bottles in the case."
 
 
-def add_pack(pack: str, size: str, title: str = "") -> str:
-    """Adds the number of bottles to the size. Without a size, uses that of the title."""
-    found = _BOTTLES.fullmatch(pack)
-    count = found[1] if found else pack
-    if count in ("", "0", "1"):
-        return size
-    if not found and (packing := try_read_packing(pack)):
-        count = str(packing.pack)
-    if is_pack(size):
-        return size
-    return f"{count} x {size or _bottle_in(title)}"
+class Bottles(NamedTuple):
+    """The fields `size`, `pack` and `unclear` of a RawRow."""
+
+    size: str = ""
+    pack: str = ""
+    unclear: str = ""
+
+    @property
+    def is_case(self) -> bool:
+        return self.pack not in ("", "1") or is_pack(self.size)
 
 
-def single_bottle(size: str) -> str:
-    """Returns the size of one bottle of a pack."""
-    packing = try_read_packing(size)
-    return f"{packing.size_ml}ml" if packing and packing.pack > 1 else size
+def read_count(cell: str) -> int | None:
+    """Returns the number in a cell that has nothing else."""
+    found = _BOTTLES.fullmatch(cell)
+    return int(found[1]) if found else None
+
+
+def read_pack(cell: str, size: str = "") -> Bottles:
+    """Reads a cell such as `6` or `OWC 6` beside a size. A pack that we cannot read never becomes a single bottle."""
+    count = read_count(cell)
+    if not cell or count in (0, 1):  # some shops fill in 1 for every product, also for their cases
+        return Bottles(size)
+    if count:
+        return Bottles(size, str(count))
+    if packing := try_read_packing(cell):
+        return Bottles(size, str(packing.pack))
+    return Bottles(size, unclear="" if is_pack(size) else UNREADABLE_COUNT)
 
 
 def is_pack(size: str) -> bool:
@@ -36,36 +48,37 @@ def is_pack(size: str) -> bool:
 
 
 def is_pack_cell(cell: str) -> bool:
-    found = _BOTTLES.fullmatch(cell)
-    return int(found[1]) <= MAX_USUAL_PACK if found else is_pack(cell) or cell.startswith(("1x", "1 x"))
+    count = read_count(cell)
+    if count is not None:
+        return count <= MAX_USUAL_PACK
+    return is_pack(cell) or cell.startswith(("1x", "1 x"))
 
 
-def add_measure(size: str, title: str, *, pack: str, total: str) -> str:
-    """Adds the number of bottles by `pack`, and by the `total` volume: 4.5 l are six bottles of 75 cl.
+def names_pack(title: str) -> bool:
+    packing = try_find_packing(title)
+    return packing is not None and packing.pack > 1
+
+
+def add_measure(bottles: Bottles, title: str, total: str) -> Bottles:
+    """Counts the bottles by their `total` volume, unless we know their number: 4.5 l are six bottles of 75 cl.
 
     `total` is Google's unit_pricing_measure, in which some shops put the volume of one bottle.
     """
-    with_pack = add_pack(pack, size, title)
     measure = try_read_packing(total)
-    if measure is None:
-        return with_pack
-    known = try_read_packing(with_pack) or try_find_packing(title)
+    if measure is None or bottles.is_case or bottles.unclear:
+        return bottles
+    known = try_read_packing(bottles.size) or try_find_packing(title)
     if known is None:
-        return with_pack or total
+        return bottles._replace(size=bottles.size or total)
     count, rest = divmod(measure.size_ml, known.size_ml)
     if known.pack == 1 and count > 1 and not rest:
-        return f"{count} x {known.size_ml}ml"
-    return with_pack or f"{known.pack} x {known.size_ml}ml"
+        return Bottles(f"{known.size_ml}ml", str(count))
+    return bottles
 
 
-def _bottle_in(title: str) -> str:
-    packing = try_find_packing(title)
-    return f"{packing.size_ml}ml" if packing else "bottle"
-
-
-def try_read_packing(text: str) -> Packing | None:
+def try_read_packing(text: str, pack: str = "") -> Packing | None:
     try:
-        return read_packing(text) if text else None
+        return read_packing(text, int(pack or 0)) if text else None
     except UnclearSizeError:
         return None
 

@@ -10,6 +10,7 @@ from pricing.catalogues.readers.packs import is_pack_cell, try_read_packing
 from pricing.tables.headers import BOTTLE, CASE, PER_BOTTLE, PER_CASE, normalize_name
 
 PER_ITEM = "item"  # whatever the size names: a bottle, or “6 x 75cl”
+UNCLEAR = "unclear"  # what a price is for, if its cell does not say
 MAX_CELL_LENGTH = 40
 _NUMBER_WORDS = {"three": "3", "six": "6", "twelve": "12", "half dozen": "6", "dozen": "12", "doz": "12"}
 _NUMBER_WORD = re.compile(rf"\b(?:{'|'.join(_NUMBER_WORDS)})\b")

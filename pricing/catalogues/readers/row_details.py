@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from pricing.catalogues.readers.packs import is_pack, try_find_packing, try_read_packing
 from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow
 from pricing.names.bottle_sizes import may_name_case
@@ -15,7 +17,7 @@ def read_details(row: RawRow) -> ListingDetails:
     """Returns the row's product. A mixed case stays a case even if its price is per bottle, since it is no one wine."""
     is_per_bottle = row.price_per == PER_BOTTLE
     details = _read(row, is_per_bottle=is_per_bottle)
-    if is_per_bottle and is_mixed_case(details) and _title_names_case(row.title):
+    if is_per_bottle and is_mixed_case(details) and title_names_case(row.title):
         return _read(row, is_per_bottle=False)
     return details
 
@@ -24,6 +26,8 @@ def count_bottles(row: RawRow) -> int:
     """Returns how many bottles the row's price is for. It is quick enough for every row of a file."""
     if row.price_per == PER_BOTTLE:
         return 1
+    if row.pack not in ("", "1"):
+        return int(row.pack)
     if len(row.lwin) >= LWIN_WITH_PACK:
         return read_details(row).terms.bottles
     packing = try_read_packing(row.size)
@@ -32,15 +36,16 @@ def count_bottles(row: RawRow) -> int:
     return packing.pack if packing else 1
 
 
-def _title_names_case(title: str) -> bool:
+def title_names_case(title: str) -> bool:
     details = read_listing(title)
     return details.terms.is_case or bool(details.unclear)
 
 
 def _read(row: RawRow, *, is_per_bottle: bool) -> ListingDetails:
-    return read_listing(
+    details = read_listing(
         row.title,
         size=row.size,
+        pack=int(row.pack or 0),
         vintage=row.vintage,
         gtin=row.gtin,
         lwin=row.lwin,
@@ -53,3 +58,6 @@ def _read(row: RawRow, *, is_per_bottle: bool) -> ListingDetails:
         is_per_bottle=is_per_bottle,
         is_vintage_selected=row.vintage_from == FROM_OPTION,
     )
+    if row.unclear:
+        return replace(details, packing=None, unclear=f"size: {row.unclear}")
+    return details

@@ -12,6 +12,7 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from pricing import labels
+from pricing.catalogues.readers.size_in_ids import write_pack
 from pricing.listings.same_rows import DERIVED_ID_PREFIX
 from pricing.origins.tags import join_tags
 
@@ -61,6 +62,8 @@ class RawRow(NamedTuple):
     handle: str = ""
     price_as: str = ""  # AS_ENTERED or AS_SHOWN, if these may differ: see listings/shown_price_rules.py
     own_price: str = ""  # the shop's own, if `price` is that of a discount plugin
+    pack: str = ""  # the number of bottles of that size that the price is for, in digits, if `size` may lack it
+    unclear: str = ""  # why the row's cells give no certain size or number of bottles
 
 
 class RejectedRow(NamedTuple):
@@ -116,7 +119,8 @@ def is_no_id(source_id: str) -> bool:
 
 def derive_row_id(raw: RawRow) -> str:
     """Returns the ID of a row whose own is damaged or taken."""
-    return derive_id(raw.title, raw.producer, raw.size, raw.vintage, raw.gtin, raw.lwin, raw.wine_id)
+    size = write_pack(raw.size, raw.pack, raw.title)
+    return derive_id(raw.title, raw.producer, size, raw.vintage, raw.gtin, raw.lwin, raw.wine_id)
 
 
 def derive_id(title: str, *details: str) -> str:

@@ -2,7 +2,9 @@
 
 from django.urls import reverse
 
+from pricing.catalogues.readers.packs import is_pack
 from pricing.models import CatalogueSettings
+from pricing.names.bottle_sizes import COUNT_MISSING
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.reading import take
 
@@ -32,8 +34,17 @@ def table(*lines):
     return "".join(f"{line}\n" for line in lines)
 
 
+def size_of(row):
+    """Writes a row's size with the number of bottles that its price is for, or “case” if that is missing."""
+    if row.unclear:
+        return f"case, {row.size}" if row.unclear == COUNT_MISSING else row.unclear
+    if row.pack in ("", "1") or is_pack(row.size):
+        return row.size
+    return f"{row.pack} x {row.size or 'bottle'}"
+
+
 def fields(data, *names, **settings):
     taken = take(data, **settings)
     assert (taken.fault, taken.rejected, taken.questions) == (None, [], [])
-    rows = [tuple(getattr(row, name) for name in names) for row in taken.raw]
+    rows = [tuple(size_of(row) if name == "size" else getattr(row, name) for name in names) for row in taken.raw]
     return [row[0] for row in rows] if len(names) == 1 else rows

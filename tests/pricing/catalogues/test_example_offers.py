@@ -53,6 +53,34 @@ def test_the_cheapest_and_the_dearest_are_bottles_of_wine_in_stock(monkeypatch, 
     ]
 
 
+@pytest.mark.parametrize(
+    "rows",
+    [
+        ("Hollin Mixed Case of 6,,6.00", "Hollin Mixed Case of 12,,9000.00"),
+        ("Hollin Barolo 2018,Jeroboam,6.00", "Hollin Barolo 2017,Jeroboam,9000.00"),
+    ],
+)
+def test_a_mixed_case_or_an_unclear_size_is_neither_the_cheapest_nor_the_dearest(rows):
+    [sheet] = take(
+        table("Wine,Size,Price", "Marten Rioja 2019,75cl,14.00", *rows, "Falk Riesling 2019,75cl,30.00")
+    ).sheets
+    assert [each.row.line for each in sheet.examples if each.is_cheapest or each.is_dearest] == [2, 5]
+
+
+@pytest.mark.parametrize("kind", ["price", "bottle_price"])
+def test_each_choice_shows_a_row_of_each_kind_of_case(kind):
+    data = table(
+        "Wine,Fmt,Pack,Price",
+        *("Marten Rioja 2019,bottle,,5", "Hollin Barolo 1990,bottle,,9000", "Falk Riesling 2019,bottle,,30"),
+        *("Hollin Barolo 2019 (OWC6),bottle,,70", "Hollin Barolo 2018 (OWC6),bottle,,70"),
+        *("Hollin Mixed Case,OWC6,,300", "Hollin Barolo 2016,OWC6,,420", "Hollin Barolo 2015,OWC12,,840"),
+        *("Hollin Barolo 2014,6 x 75cl,,420", "Hollin Barolo 2013,75cl,6,420", "Hollin Barolo 2012,75cl,1,70"),
+    )
+    [sheet] = take(data, chosen_columns={"": {"fmt": "size", "pack": "pack", "price": kind}}).sheets
+    shown = {each.row.line: each.case_cell for each in sheet.examples[3:]}
+    assert shown == {5: "", 8: "OWC6", 10: "6 x 75cl", 11: "6"}
+
+
 def test_computed_prices_are_ranked_by_their_value_and_two_currencies_not_at_all():
     rows = ("Marten Rioja 2019,12.348", "Hollin Barolo 2019,70.5")
     [sheet] = take(table("Wine,Price", *rows)).sheets
@@ -101,6 +129,21 @@ def test_an_operator_sees_what_each_choice_would_publish_and_the_report_agrees(c
     page = client.get(reverse("admin:pricing_cataloguefile_change", args=[imported.pk]))
     assert page.context["sheets"][0].examples == tried.context["forms"][0].result.examples
     assert "$72.00" in page.text
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_an_operator_sees_that_a_price_per_bottle_would_be_that_of_a_case(client, shop):
+    rows = [f"Hollin Barolo (OWC6),{year},bottle,70" for year in (2017, 2018, 2019)]
+    rows += ["Marten Rioja,2016,OWC6,180", "Falk Riesling,2005,bottle,900", "Falk Silvaner,2020,bottle,9"]
+    file = taken(shop, csv(*rows, head="Wine,Vintage,Fmt,Price"))
+    staff(client, *RIGHTS)
+    address, guess = open_choice(client, file)
+    assert ("Marten Rioja", "2016", "6 × 75 cl", "$30.00") in shown_offers(client.get(address))
+
+    tried = client.post(address, guess | {"sheet0-column_3": "bottle_price", "show": "Show offers"})
+    assert ("Marten Rioja", "2016", "75 cl", "$180.00") in shown_offers(tried)
+    assert "The row names a case: “OWC6”." in tried.text
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.wine_table_rows import read_table
 from pricing.tables.limits import UnreadableFileError
-from tests.helpers.catalogues.columns import fields, table
+from tests.helpers.catalogues.columns import fields, size_of, table
 from tests.helpers.catalogues.reading import LIMITS, NOW, take
 
 
@@ -18,7 +18,7 @@ def test_a_count_that_can_be_stock_or_a_case_is_a_question_and_divides_nothing(n
     taken = take(table(f"Wine;Size;{name};Price", *(["Krug;75cl;1;200"] * 9), "Salon;75cl;4;900"))
     [question] = taken.questions
     assert question.startswith(f"Is “{name}” the stock, or the number of bottles in a case?")
-    assert {row.size for row in taken.raw} == {"75cl"}
+    assert {size_of(row) for row in taken.raw} == {"75cl"}
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def test_a_price_is_for_a_case_only_if_the_file_says_so(lines, sizes):
 
 
 def test_a_minimum_order_divides_no_price():
-    assert [row.size for row in take(table("Wine;Size;Minimum;Price", "Krug;75cl;6 bottles;200")).raw] == ["75cl"]
+    assert [size_of(row) for row in take(table("Wine;Size;Minimum;Price", "Krug;75cl;6 bottles;200")).raw] == ["75cl"]
 
 
 def test_of_several_unnamed_amounts_none_is_guessed_as_the_price():

@@ -10,7 +10,7 @@ from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.row_details import read_details
 from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow
 from pricing.names.bottle_sizes import Packing
-from tests.helpers.catalogues.columns import fields, table
+from tests.helpers.catalogues.columns import fields, size_of, table
 from tests.helpers.catalogues.reading import LIMITS, NOW, take
 
 
@@ -63,6 +63,38 @@ def test_a_price_that_only_a_preference_has_chosen_is_asked_about(header, settin
 )
 def test_a_price_of_something_else_or_one_that_a_setting_rules_out_is_not_asked_about(header, settings, price):
     assert fields(two_prices(header), "price", currency="USD", **settings) == [price]
+
+
+@pytest.mark.parametrize("past", ["Last Offer Price USD", "Price 2023", "Letzter Preis"])
+@pytest.mark.parametrize("present", ["USD p/bt VAT incl.", "Now ($)", "Net per bottle"])
+def test_a_past_price_does_not_beat_the_present_one_unasked(past, present):
+    [sheet] = take(two_prices(f"{past},{present}"), currency="USD").sheets
+    [question] = sheet.questions
+    assert question.startswith("Which column is the price that customers pay")
+    assert sheet.waits
+
+
+@pytest.mark.parametrize(
+    ("header", "cells"),
+    [
+        ("Price,Market average $", "140.00,160.00"),
+        ("Trade price,Total Price USD", "140.00,160.00"),
+        ("Trade price,Cost $", "140.00,100.00"),
+        ("Trade price,Was $", "140.00,160.00"),
+        ("Trade price,Duty $", "140.00,2.67"),
+        ("Trade price,Value $", "140.00,1680.00"),
+        ("Trade price,EUR p/bt", "140.00,128.00"),
+        ("Trade price,Parker", "140.00,96"),
+        ("Trade price,Preisdatum", "140.00,45300"),
+    ],
+)
+def test_other_amounts_beside_an_ordinary_price_are_not_asked_about(header, cells):
+    assert fields(two_prices(header, cells), "price", currency="USD") == ["140.00"]
+
+
+@pytest.mark.parametrize("name", ["Preisdatum", "Fecha precio", "Datum"])
+def test_a_date_is_never_the_price(name):
+    assert "Missing columns: price" in str(take(table(f"Wine,{name}", "Hollin Barolo 2019,45300.50")).fault)
 
 
 @pytest.mark.parametrize("cells", ["140.00,140", "140.00,0.00"])
@@ -159,6 +191,7 @@ def read_after(data, used_as, **settings):
     "used_as",
     [
         {"Btl": "bottle_price", "USD": ""},
+        {"Last Offer Price": "price", "$ p/bt": ""},
         {"Unit Price": "price", "Unit Price Incl. VAT": ""},
         {"Member case price": "case_price", "Case price": "case_price"},
         {"Case of 6": "case_price", "Case of 12": "case_price"},
@@ -170,11 +203,36 @@ def test_a_known_list_keeps_its_price_and_gets_the_question(used_as, merchant_ta
     assert (row.price, sheet.waits, len(sheet.questions)) == ("140.00", False, 1)
 
 
+def test_the_merchants_tax_setting_does_not_move_a_known_list_to_one_of_two_tied_prices():
+    used_as = {"Trade price": "price", "Shop price inc VAT": "", "Club price inc VAT": ""}
+    data = two_prices(",".join(used_as), "140.00,168.00,160.00")
+    [row], sheet = read_after(data, {"Wine": "title", "Size": "size", **used_as}, merchant_tax="included")
+    assert (row.price, sheet.waits) == ("140.00", False)
+
+
+def test_a_tie_between_other_columns_leaves_the_tax_setting_its_say():
+    data = table("Wine,Vintage,Vintage,Price,Price inc VAT", "Hollin Barolo,2019,2019,140.00,160.00")
+    used_as = {"Wine": "title", "Vintage": "vintage", "Price": "", "Price inc VAT": "price"}
+    [row], sheet = read_after(data, used_as, merchant_tax="included")
+    assert (row.price, sheet.questions) == ("160.00", [])
+
+
+@pytest.mark.parametrize(
+    ("column", "kind", "is_held"), [("Size", "size", True), ("Pack", "pack", True), ("Fmt", "", False)]
+)
+def test_a_known_list_with_terse_cases_is_not_refused_and_no_price_is_divided(column, kind, is_held):
+    data = table(f"Wine,{column},Price", "Hollin Barolo 2019,12/750,70")
+    [row], sheet = read_after(data, {"Wine": "title", column: kind, "Price": "price"})
+    details = read_details(row)
+    assert (bool(details.unclear), details.terms.is_case) == (is_held, False)
+    assert (sheet.waits, len(sheet.questions)) == (False, 1)
+
+
 def test_a_known_list_keeps_its_cases_and_its_names():
     data = table("Item,Name/Description,Size,Arrives in,Price", "1,Hollin Barolo 2019,75cl,OWC 12,70")
     used_as = {"Item": "title", "Name/Description": "", "Size": "size", "Arrives in": "pack", "Price": "price"}
     [row], sheet = read_after(data, used_as)
-    assert (row.title, row.size, sheet.waits, len(sheet.questions)) == ("1", "12 x 75cl", False, 2)
+    assert (row.title, size_of(row), sheet.waits, len(sheet.questions)) == ("1", "12 x 75cl", False, 2)
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ import pytest
 from pricing.catalogues.readers.rows import RawRow
 from pricing.names.bottle_sizes import Packing
 from pricing.names.listed import read_listing
+from tests.helpers.catalogues.columns import size_of
 from tests.helpers.catalogues.reading import take
 from tests.helpers.catalogues.woocommerce import price_html, woo
 
@@ -51,7 +52,7 @@ def test_shopify_has_a_row_for_each_variant() -> None:
 
 def test_a_single_shopify_variant_has_no_name() -> None:
     [row] = read("shopify-json", {"id": 7, "title": "Krug NV", "variants": [variant(1, "185.00", "Default Title")]})
-    assert (row.title, row.size, row.vintage) == ("Krug NV", "", "")
+    assert (row.title, size_of(row), row.vintage) == ("Krug NV", "", "")
 
 
 @pytest.mark.parametrize(
@@ -71,7 +72,7 @@ def test_woocommerce_variations_are_rows_and_their_product_is_not() -> None:
         woo(3, "33000", type="variation", variation="Vintage: 2016, Size: Magnum"),
         woo(4, "33000", type="variation", variation="Grösse: 1,5 l, Jahrgang: 2016"),
     )
-    assert [(row.source_id, row.vintage, row.size) for row in rows] == [
+    assert [(row.source_id, row.vintage, size_of(row)) for row in rows] == [
         ("woocommerce/2", "2016", "75cl"),
         ("woocommerce/3", "2016", "Magnum"),
         ("woocommerce/4", "2016", "1,5 l"),
@@ -85,7 +86,7 @@ def test_woocommerce_attributes_say_vintage_and_size() -> None:
         {"name": "Grapes", "terms": [{"name": "Merlot"}, {"name": "Cabernet"}]},
     ]
     [row] = read("woocommerce-json", woo(1, "15400", attributes=attributes))
-    assert (row.title, row.vintage, row.size) == ("Ch. Montrose", "2016", "75cl")
+    assert (row.title, row.vintage, size_of(row)) == ("Ch. Montrose", "2016", "75cl")
 
 
 @pytest.mark.parametrize(
@@ -144,14 +145,14 @@ def test_the_suffix_of_a_woocommerce_price_gives_its_terms(suffix: str, expected
 )
 def test_a_bottle_with_a_minimum_quantity_is_a_case(name: str, limits: Any, price: str, packing: Any) -> None:
     [row] = read("woocommerce-json", woo(1, "4200", name=name, add_to_cart=limits))
-    listed = read_listing(row.title, size=row.size)
+    listed = read_listing(row.title, size=size_of(row))
     assert (row.price, listed.packing, listed.unclear) == (price, packing, "")
 
 
 @pytest.mark.parametrize("name", ["Ch. Montrose, case of 6", "Ch. Montrose Jeroboam"])
 def test_a_minimum_quantity_of_a_case_or_an_unclear_size_leaves_the_price_unclear(name: str) -> None:
     [row] = read("woocommerce-json", woo(1, "4200", name=name, add_to_cart={"minimum": 6}))
-    assert read_listing(row.title, size=row.size).unclear
+    assert read_listing(row.title, size=size_of(row)).unclear
 
 
 def test_a_woocommerce_subscription_is_no_row() -> None:

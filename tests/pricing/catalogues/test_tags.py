@@ -11,6 +11,7 @@ from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap.products import dump_listings, load_listings, read_listings
 from pricing.following.shops.webhook_fields import ProductTexts, describe
+from tests.helpers.catalogues.columns import size_of
 from tests.helpers.catalogues.reading import take, whole
 
 NAME, TAGS = "Hollin Cornas 2019", "Grapes: Syrah, Ardèche"
@@ -74,7 +75,7 @@ def test_tags_beyond_the_length_of_a_category_are_kept():
 def test_search_tags_are_never_taken_for_a_colour_or_a_size():
     taken = take("id,name,price,search tags\n1,Hollin Alma,40,Red\n2,Hollin Alma,50,White\n3,Hollin Uno,9,Magnum\n")
     assert taken.questions == []
-    assert [(row.category, row.size, row.tags) for row in taken.raw] == [
+    assert [(row.category, size_of(row), row.tags) for row in taken.raw] == [
         ("", "", tag) for tag in ("Red", "White", "Magnum")
     ]
 

@@ -1,5 +1,6 @@
 """WooCommerce's product export, and Google's bundles, mean what their documentation says."""
 
+from tests.helpers.catalogues.columns import size_of
 from tests.helpers.catalogues.reading import take, whole
 
 HEAD = (
@@ -20,7 +21,7 @@ def test_variations_have_what_their_parent_says_wherever_it_is():
     variations = [row for row in rows if row.source_id not in ("2", "9")]
     assert [row.price for row in variations] == ["", "40", "45", "95"]
     assert [
-        (row.source_id, row.title, row.size, row.vintage, row.category, row.availability) for row in variations
+        (row.source_id, row.title, size_of(row), row.vintage, row.category, row.availability) for row in variations
     ] == [
         ("3", "Krug - 75cl", "75cl", "", "Champagne", "unavailable"),
         ("10", "Barolo - In Bond", "", "2019", "Piemonte", "backorder"),
@@ -35,7 +36,7 @@ def test_only_published_products_are_for_sale_and_a_status_of_1_is_not_one_bottl
     ]
     for settings in ({}, {"format": "delimited"}):
         found = whole(HEAD + "".join(rows), **settings)
-        assert [(row.availability, row.size) for row in found] == [("in stock", ""), *[("unavailable", "")] * 3]
+        assert [(row.availability, size_of(row)) for row in found] == [("in stock", ""), *[("unavailable", "")] * 3]
 
 
 def test_an_export_of_all_columns_is_read_in_any_language():

@@ -185,7 +185,7 @@ def test_vivinos_list_is_read():
             url="https://shop.example/k",
             producer="Krug",
         ),
-        RawRow(6, "10", "Yquem 2011", size="6 x 750ml", price="1380.00", availability="0"),
+        RawRow(6, "10", "Yquem 2011", size="750ml", pack="6", price="1380.00", availability="0"),
     ]
 
 

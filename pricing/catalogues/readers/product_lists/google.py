@@ -8,10 +8,11 @@ from datetime import datetime
 from pricing.catalogues.readers import xml_rows
 from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_other_sale
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.packs import add_measure
+from pricing.catalogues.readers.packs import add_measure, read_pack
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_id, validate
 from pricing.catalogues.readers.sales import UnclearDatesError, current_price, has_expired
+from pricing.catalogues.readers.size_in_ids import write_pack
 from pricing.catalogues.readers.xml_rows import Product
 from pricing.origins.tags import TagTopic, write_tags
 from pricing.tables.text_stream import Text
@@ -47,8 +48,9 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
     get = product.texts.get
     title = get("g:title") or get("title") or ""
     pack, total = get("g:multipack", ""), get("g:unit-pricing-measure", "")
-    size, gtin = add_measure(get("g:size", ""), title, pack=pack, total=total), get("g:gtin", "")
-    source_id = get("g:id") or get("id") or derive_id(title, size, gtin)
+    bottles = add_measure(read_pack(pack, get("g:size", "")), title, total)
+    gtin = get("g:gtin", "")
+    source_id = get("g:id") or get("id") or derive_id(title, write_pack(bottles.size, bottles.pack, title), gtin)
     unique = {"g:price": "price", "g:sale-price": "sale_price", "g:id": "source_id"}
     if conflict := find_conflict(product, source_id, unique):
         return conflict
@@ -62,7 +64,9 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
             line=product.line,
             source_id=source_id,
             title=title,
-            size=size,
+            size=bottles.size,
+            pack=bottles.pack,
+            unclear=bottles.unclear,
             gtin=gtin,
             price=price,
             availability=_read_availability(product, now),

@@ -6,9 +6,10 @@ from datetime import datetime
 
 from pricing.catalogues.readers import xml_rows
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.packs import add_pack
+from pricing.catalogues.readers.packs import read_pack
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
+from pricing.catalogues.readers.size_in_ids import write_pack
 from pricing.tables.text_stream import Text
 
 VIVINO_ROOT = "vivino-product-list"
@@ -28,14 +29,17 @@ def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
         extras = {name: next((found for place in _PLACES if (found := get(place + name))), "") for name in _EXTRAS}
         title = get("product-name", "")
         quantity = get("bottle-quantity") or get("bottles") or ""
-        size = add_pack(quantity, get("bottle-size") or get("bottles@size") or "")
+        size = get("bottle-size") or get("bottles@size") or ""
+        bottles = read_pack(quantity, size)
         gtin = extras["ean"] or extras["upc"] or extras["jan"]
-        source_id = extras["product-id"] or derive_id(title, size, extras["vintage"], gtin)
+        source_id = extras["product-id"] or derive_id(title, write_pack(size, quantity), extras["vintage"], gtin)
         raw = RawRow(
             line=product.line,
             source_id=source_id,
             title=title,
-            size=size,
+            size=bottles.size,
+            pack=bottles.pack,
+            unclear=bottles.unclear,
             vintage=extras["vintage"],
             gtin=gtin,
             price=get("price", ""),

@@ -1,0 +1,44 @@
+"""Finds the unit of the bare numbers in a column of sizes: beside `75` and `150`, `1500` is 15 litres. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+
+from pricing.catalogues.readers.packs import try_read_packing
+
+UNITS = ("ml", "cl", "l")
+STRAY_SHARE = 0.1  # a unit with fewer of a column's numbers is a slip, rather than a second unit
+
+
+class ColumnUnits:
+    """The units that a column's numbers prove: `75` can only be centilitres, but `500` and `6` prove nothing."""
+
+    def __init__(self, numbers: Iterable[str]) -> None:
+        self._proofs: Counter[str] = Counter()
+        for number, count in Counter(numbers).items():
+            possible = _list_possible_units(number)
+            if possible == [find_usual_unit(number)]:
+                self._proofs[possible[0]] += count
+
+    def find(self, number: str) -> str:
+        """Returns the unit of one of the column's numbers, or "" if it is unclear."""
+        proven = [unit for unit in _list_possible_units(number) if unit in self._proofs]
+        if len(proven) == 1:
+            return proven[0]
+        usual = find_usual_unit(number)
+        is_stray = self._proofs[usual] < STRAY_SHARE * self._proofs.total()
+        return "" if proven and is_stray else usual
+
+
+def find_usual_unit(number: str) -> str:
+    """Returns the unit that a number has if nothing else tells, or ""."""
+    usual = try_read_packing(number)
+    if usual is None:
+        return ""
+    return next((unit for unit in UNITS if try_read_packing(f"{number} {unit}") == usual), "")
+
+
+def _list_possible_units(number: str) -> list[str]:
+    """Returns the units in which the number is the size of a bottle that exists."""
+    return [unit for unit in UNITS if try_read_packing(f"{number} {unit}")]

@@ -1,0 +1,152 @@
+"""A column of sizes has one unit, and a cell with a count and a size is read whole, in whichever column."""
+
+import pytest
+
+from pricing.catalogues.readers.row_details import read_details
+from tests.helpers.catalogues.columns import table
+from tests.helpers.catalogues.reading import take
+
+HELD = None
+
+
+def read(header, *rows, **settings):
+    """Returns the count and the size of each row, and the questions. Each row has a wine and a price around it."""
+    lines = [f"Hollin Barolo {2000 + number};{row};{100 + number}" for number, row in enumerate(rows)]
+    taken = take(table(f"Wine;{header}", *lines), **settings)
+    assert (taken.fault, taken.rejected) == (None, [])
+    return [packing_of(row) for row in taken.raw], taken.questions
+
+
+def packing_of(row):
+    details = read_details(row)
+    if details.unclear:
+        return HELD
+    return (details.packing.pack, details.packing.size_ml) if details.packing else (1, 750)
+
+
+@pytest.mark.parametrize(
+    ("cells", "sizes"),
+    [
+        (("75", "37.5", "300", "500", "1500"), [750, 375, 3_000, 5_000, 15_000]),
+        (("750", "500", "1500", "3000"), [750, 500, 1_500, 3_000]),
+        (("0,75", "1,5", "3", "6"), [750, 1_500, 3_000, 6_000]),
+        (("750", "1.5", "3"), [750, 1_500, 3_000]),
+        # Two units, or none that a number proves.
+        (("75", "750", "75", "375", "500", "1500", "300"), [750, 750, 750, 375, 500, 1_500, HELD]),
+        (("1500", "500"), [1_500, 500]),
+        (("3", "6", "12"), [HELD] * 3),
+        (("75", "6"), [750, HELD]),
+    ],
+)
+def test_a_number_has_the_unit_of_its_column(cells, sizes):
+    packings, questions = read("Size;Price", *cells)
+    assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
+
+
+@pytest.mark.parametrize(("usual", "stray", "expected"), [("75", "750", HELD), ("750", "75", (1, 1_500))])
+def test_a_stray_unit_casts_doubt_only_on_a_number_that_may_be_another_slip(usual, stray, expected):
+    packings, _ = read("Size;Price", *[usual] * 20, stray, "1500")
+    assert packings[-2:] == [(1, 750), expected]
+
+
+@pytest.mark.parametrize("column", ["Size", "Pack", "Fmt"])
+@pytest.mark.parametrize(
+    ("cells", "expected"),
+    [
+        (("12/750", "6/1500", "24/375"), [(12, 750), (6, 1_500), (24, 375)]),
+        (("6x75", "12 x 75 OWC", "1 x 300", "3*Mag"), [(6, 750), (12, 750), (1, 3_000), (3, 1_500)]),
+        (("6 x 0,75", "3 x 1,5", "1 x 6"), [(6, 750), (3, 1_500), (1, 6_000)]),
+        (("1*75cl", "6*75cl", "1*Mags", "1*halves", "1*Dbl"), [(1, 750), (6, 750), (1, 1_500), (1, 375), HELD]),
+    ],
+)
+def test_a_cell_with_count_and_size_is_read_whole(column, cells, expected):
+    assert read(f"{column};Case price", *cells) == (expected, [])
+    assert read(f"{column};Bottle price", *cells) == ([each and (1, each[1]) for each in expected], [])
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "expected"),
+    [
+        ("Size;Bottles per case;Case price", "75;12", (12, 750)),
+        ("Size;Bottles per case;Case price", "75cl OWC;6", (6, 750)),
+        ("Size;Bottles per case;Case price", "1 x 75cl;6", (6, 750)),
+        ("Size;Pack;Case price", "75cl;2x6", (12, 750)),
+        ("Size;Pack;Case price", "6 x 75cl;OWC", (6, 750)),
+        ("Size;Pack;Case price", "150cl;3x150", (3, 1_500)),
+        ("Size;Pack;Bottle price", "150cl;loose", (1, 1_500)),
+        ("Pack;Bottle price", "loose", (1, 750)),
+        ("Pack;Bottle price", "1x6", (1, 750)),
+        ("Pack;Bottle price", "Magnum OWC", (1, 1_500)),
+        ("Size;Bottle price", "1/2", (1, 375)),
+        ("Sold as;Price", "3x150", (3, 1_500)),
+        ("Size;Price per case of 12", "1x150cl", (1, 1_500)),
+        ("Pack;Sold as;Price", "6x150;Each", (1, 1_500)),
+        # Two cells disagree, or a part of one is unreadable.
+        ("Size;Pack;Bottle price", "75cl;3x150cl", HELD),
+        ("Size;Pack;Case price", "6x75cl;12", HELD),
+        ("Size;Pack;Case price", "6x75;12", HELD),
+        ("Size;Pack;Case price", "75cl;6 x Dbl", HELD),
+        ("Size;Pack;Case price", "75cl;loose", HELD),
+        ("Size;Pack;Case price", "75cl;0", HELD),
+        ("Size;Case price", "1/2", HELD),
+        ("Size;Bottle price", "6x75 damaged", HELD),
+        ("Size (l);Bottle price", "3/4", HELD),
+    ],
+)
+def test_the_cells_of_a_row_give_one_count_and_one_size_or_no_offer(header, row, expected):
+    assert read(header, row) == ([expected], [])
+
+
+@pytest.mark.parametrize(("column", "sold_as"), [("Size", "Each"), ("Size", "Ask"), ("Pack", "Ask"), ("Pack", "")])
+def test_a_terse_case_divides_no_price_whose_row_does_not_say_case(column, sold_as):
+    packings, _ = read(f"{column};Sold as;Price", *["12/750;Case"] * 5, f"12/750;{sold_as}")
+    assert packings[-2:] == [(12, 750), HELD]
+
+
+@pytest.mark.parametrize(
+    ("ending", "expected"),
+    [("6x75", (6, 750)), ("(6/1500)", (6, 1_500)), ("24/37,5", (24, 375)), ("1x300", HELD), ("6 x 75 cl", (6, 750))],
+)
+def test_a_name_may_have_count_and_size(ending, expected):
+    [row] = take(table("Wine;Case price", f"Hollin Barolo 2019 {ending};600")).raw
+    assert packing_of(row) == expected
+
+
+def test_other_numbers_with_a_slash_are_no_sizes():
+    taken = take(table("Wine;Jancis;Price", "Hollin Barolo 2019 No. 12/500;17/20;70", "Falk Riesling 2020;18/20;30"))
+    assert ([packing_of(row) for row in taken.raw], taken.questions) == ([(1, 750)] * 2, [])
+
+
+@pytest.mark.parametrize("column", ["Size", "Pack"])
+def test_a_plain_price_beside_a_terse_case_is_asked_about_once_and_divides_nothing_until_then(column):
+    cells = ["1/750"] * 30 + ["12/750"]
+    packings, [question] = read(f"{column};Price", *cells)
+    assert packings[-2:] == [(1, 750), HELD]
+    assert "in a row with “12/750”" in question
+
+    for kind, expected in [("price", (12, 750)), ("bottle_price", (1, 750))]:
+        packings, questions = read(f"{column};Price", *cells, chosen_columns={"": {"price": kind}})
+        assert (packings[-1], questions) == (expected, [])
+
+
+@pytest.mark.parametrize(("cell", "questions"), [("12/750ml", 1), ("12 x 0,75", 1), ("12 x 75cl", 0), ("1/750", 0)])
+def test_only_a_count_times_a_size_with_its_unit_says_what_a_plain_price_is_for(cell, questions):
+    assert len(read("Size;Price", cell)[1]) == questions
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "source_id"),
+    [
+        ("Size;Bottle price", "12/750", "row/a9eb68de00a622ab312274f0"),
+        ("Size;Bottle price", "6 x 75cl", "row/e733927b694582d5199d6d30"),
+        ("Size;Case price", "12/750", "row/ced15f9e643cf43793fa799f"),
+        ("Size (cl);Pack;Case price", "75;6", "row/aff86ac4482ee624485db5f5"),
+        ("Pack;Bottle price", "1*Mag", "row/e3ee49c567e670ba11bc805a"),
+        ("Pack;Case price", "12 x 75", "row/3110c8a3939dfd64769988c3"),
+        ("Pack;Case price", "6x150cl", "row/d4ee382d8ddb3df275a216b6"),
+        ("Pack;Case price", "6", "row/5cbddcadc8d4800bf38fa288"),
+    ],
+)
+def test_a_row_has_the_id_under_which_its_listing_is_stored(header, row, source_id):
+    [row] = take(table(f"Wine;{header}", f"Hollin Barolo 2019;{row};600")).raw
+    assert row.source_id == source_id
