@@ -44,7 +44,7 @@ from pricing.catalogues.problems import Problem, Problems, unmatched_problem
 from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.report import COUNTS
-from pricing.catalogues.row_interpreter import RowInterpreter
+from pricing.catalogues.row_interpreter import READER_VERSION, RowInterpreter
 from pricing.listings import early_readings, list_waits, removal, shown_prices
 from pricing.listings.wine_offers import row_time
 from pricing.listings.years import describe_disagreements
@@ -195,15 +195,22 @@ def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader
 
 
 def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> None:
-    """Notes in the file's settings whether it corrects the last one, its first open question, and what it lacks."""
+    """Notes in the file's settings how it differs from the last one, its first open question, and what it lacks."""
     assert file.settings is not None
     file.sheets = reader.sheets()
     file.settings["correction"] = corrected_columns.is_correction(file, reader.last_file)
+    file.settings["reader"] = READER_VERSION
+    file.settings["read_anew"] = _had_other_reader(reader.last_file)
     file.settings["question"] = next((question for sheet in file.sheets for question in sheet["questions"]), "")
     if file.is_sent and file.has_format(Format.WOOCOMMERCE_TEXT):
         shop = shown_prices.load_evidence(file.merchant)
         file.settings["partial"] = shop.has_list
         file.settings["lacks_tax"] = shop.adds_tax
+
+
+def _had_other_reader(last: CatalogueFile | None) -> bool:
+    """Returns whether a release with other rules for reading rows has imported the last file."""
+    return last is not None and (last.settings or {}).get("reader") != READER_VERSION
 
 
 def _was_unfinished_first_import(last: CatalogueFile | None) -> bool:

@@ -21,7 +21,7 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.listings import list_waits, recording, shop_products, shown_prices
 from pricing.listings.results import KeptReason, ListingResult
-from pricing.listings.same_rows import RowName
+from pricing.listings.same_rows import RowName, is_derived
 from pricing.listings.state import DETAIL_COLUMNS, RowDigests, listing_details
 from pricing.models import CatalogueFile, CatalogueRemark, Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
@@ -155,9 +155,17 @@ def _make_context(file: CatalogueFile, prices: Sequence[ListedPrice], rows: _Row
         find_listed=partial(staging.find_listed, file.stage),
         is_whole_list=file.is_complete,
         is_correction=file.is_correction,
+        is_read_anew=file.is_read_anew,
         lapses_unpriced=file.lapses_unpriced,
-        no_arrivals=file.first_readable,
+        no_arrivals=file.first_readable.union(_find_renamed(file, source_ids)),
     )
+
+
+def _find_renamed(file: CatalogueFile, source_ids: Sequence[str]) -> list[str]:
+    """Returns the rows that may only have a new ID because we now use another column, or read their size better."""
+    if not file.is_read_anew:
+        return []
+    return staging.find_successors(file.stage, file.merchant_id, list(filter(is_derived, source_ids)))
 
 
 def _read_row_name(raw: RawRow) -> RowName:

@@ -56,6 +56,13 @@ WHERE l.merchant_id = %(merchant)s AND l.in_file
              AND (l.source_id LIKE %(derived)s OR other.source_id LIKE %(derived)s)))
 ORDER BY l.source_id
 """
+# Rows whose title and vintage the last file had in a row that this one lacks.
+SUCCESSORS = """
+SELECT DISTINCT s.source_id FROM {table} s JOIN pricing_listing l ON l.title = s.title AND l.producer = s.producer
+WHERE s.source_id = ANY(%(ids)s) AND (s.vintage = l.vintage::text OR s.vintage !~ '^[0-9]+$')
+  AND l.merchant_id = %(merchant)s AND l.in_file AND l.price IS NOT NULL
+  AND NOT EXISTS (SELECT FROM {table} t WHERE t.source_id = l.source_id)
+"""
 DITTO_MARK = """^["“”„″〃»«'’]+$"""
 # Only where exactly one listing can be meant.
 RESTORE_LEADING_ZEROS = """
@@ -167,6 +174,12 @@ def find_gone_lots(table: str, merchant_id: str) -> list[str]:
     derived = f"{DERIVED_ID_PREFIX}%"
     parameters = {"merchant": merchant_id, "derived": derived, "lot": f"{derived}/%", "ditto": DITTO_MARK}
     return [source_id for (source_id,) in fetch_tuples(_sql(GONE_LOTS, table), parameters)]
+
+
+def find_successors(table: str, merchant_id: str, source_ids: Collection[str]) -> list[str]:
+    """Returns those of the rows that may be a row of the last file under another ID."""
+    parameters = {"merchant": merchant_id, "ids": list(source_ids)}
+    return [source_id for (source_id,) in fetch_tuples(_sql(SUCCESSORS, table), parameters)]
 
 
 def read_absent(table: str, *, after: int, limit: int) -> list[str]:

@@ -21,13 +21,14 @@ from django.db.models import Q
 from pricing.events import CORRECTION_ATTRIBUTE
 from pricing.listings import identify, state, wine_offers, wine_store
 from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
-from pricing.listings.same_rows import RowName, may_be_other_lot
+from pricing.listings.same_rows import RowName, may_be_other_lot, may_be_other_size
 from pricing.listings.shop_listings import FindInFile
 from pricing.listings.state import ColumnValues, RowDigests
 from pricing.listings.wine_offers import EndedListing
 from pricing.listings.years import settle_years
 from pricing.models import Listing, Merchant, Wine
 from pricing.names.listed import ListedPrice, MatchedBy
+from pricing.names.stated_years import SettledYears
 from pricing.offers.services import ObservationResult, record_observations
 from pricing.price_rules import PriceObservation
 
@@ -43,6 +44,7 @@ class FileContext:
     find_listed: FindInFile | None = None  # tells which other listings the file has
     is_whole_list: bool = False  # the listings that it lacks have gone
     is_correction: bool = False  # a person says that the earlier data was misread: neither its wines nor prices count
+    is_read_anew: bool = False  # our rules have changed, so a row that is unclear now was probably misread before
     lapses_unpriced: bool = False  # a row in stock without a price has not sold out; we could not read its price
     no_arrivals: Collection[str] = ()  # these listings are not new at the shop, even if they are new to us
 
@@ -175,7 +177,10 @@ def _lock_listings(batch: _ListingBatch) -> dict[str, Listing]:
 def _update_listings(batch: _ListingBatch, prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
     for new in prices:
         digests = batch.file.digests.get(new.source_id)
-        state.update_listing(listings[new.source_id], new, digests, website=batch.merchant.website)
+        listing = listings[new.source_id]
+        if batch.file.is_read_anew:
+            state.unmatch_if_unclear(listing, new)
+        state.update_listing(listing, new, digests, website=batch.merchant.website)
 
     for source_id in batch.remaining:
         if source_id in listings:
@@ -316,12 +321,28 @@ def _check_price(batch: _ListingBatch, new: ListedPrice, locked: _LockedListing)
 
 
 def _is_newly_listed(listing: Listing, before: ColumnValues) -> bool:
-    """Returns whether a listing had no price before, or now has another vintage.
+    """Returns whether a listing had no price before, or is another product now."""
+    if before["price"] is None or _is_next_vintage(listing, before):
+        return True
+    has_other_size = listing.size_ml != before["size_ml"]
+    return has_other_size and may_be_other_size(listing.source_id, listing.price, before["price"])
 
-    Many shops sell the next vintage under the ID of the last.
+
+def _is_next_vintage(listing: Listing, before: ColumnValues) -> bool:
+    """Returns whether the shop sells another vintage under the ID of the last, as many do.
+
+    If the title and the field are unchanged, we have only corrected our reading of them.
     """
-    is_next_vintage = before["vintage"] is not None and listing.vintage not in (None, before["vintage"])
-    return before["price"] is None or is_next_vintage
+    if before["vintage"] is None or listing.vintage in (None, before["vintage"]):
+        return False
+    was_misread = listing.title == before["title"] and _has_same_vintage_field(listing.years, before["years"])
+    return not was_misread
+
+
+def _has_same_vintage_field(years: list[int | None] | None, old_years: list[int | None] | None) -> bool:
+    if not (years and old_years):
+        return False
+    return SettledYears(*years).field == SettledYears(*old_years).field
 
 
 def _find_ended(

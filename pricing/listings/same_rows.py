@@ -19,6 +19,7 @@ from pricing.names.vocabulary import spell_words
 from pricing.names.wine_names import WineName, Words
 
 DERIVED_ID_PREFIX = "row/"  # of an ID that we have made from the cells of a row
+MIN_PRICE_FACTOR_OF_SIZES = 1.3  # between two sizes of one wine
 
 
 class RowName(NamedTuple):
@@ -135,6 +136,16 @@ def may_be_other_lot(source_id: str, price: Decimal | None, old_price: Decimal |
     if not (price and is_derived(source_id)):
         return False
     return old_price is None or max(price / old_price, old_price / price) > MAX_PRICE_FACTOR
+
+
+def may_be_other_size(source_id: str, price: Decimal | None, old_price: Decimal) -> bool:
+    """Returns whether a listing with a new size may be another row now, rather than the same one read better.
+
+    The ID of a row may lack the size in its column for the pack, so a bottle can take that of the magnum below it.
+    """
+    if not (price and is_derived(source_id)):
+        return False
+    return max(price / old_price, old_price / price) > MIN_PRICE_FACTOR_OF_SIZES
 
 
 def _words(text: str) -> set[str]:

@@ -23,7 +23,7 @@ from pricing.models import Listing, Merchant
 from pricing.models.offer_details import OFFER_DETAILS, usable_details
 from pricing.names.bottle_sizes import Packing
 from pricing.names.details import Vintage
-from pricing.names.listed import ListedPrice, ListingDetails, PricePair, read_listing
+from pricing.names.listed import ListedPrice, ListingDetails, MatchedBy, PricePair, read_listing
 from pricing.names.matching import Description, SoughtWine, describe_listing
 from pricing.names.rewording import is_reworded
 from pricing.terms import Terms
@@ -210,6 +210,13 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         listing.in_file = True
         listing.details_digest = digests.details
         listing.price_digest = digests.price
+
+
+def unmatch_if_unclear(listing: Listing, new: ListedPrice) -> None:
+    """Takes the wine from a listing whose size has become unclear, in memory. Otherwise it would keep its offer."""
+    has_become_unclear = bool(new.listed.unclear) and not listing.unclear
+    if has_become_unclear and listing.matched_by != MatchedBy.PERSON and not is_older(new, listing):
+        _forget_match(listing)
 
 
 def _forget_match(listing: Listing) -> None:

@@ -235,6 +235,11 @@ class CatalogueFile(models.Model):
         return bool((self.settings or {}).get("first_import"))
 
     @property
+    def is_read_anew(self) -> bool:
+        """Returns whether it is the merchant's first file since our rules for reading rows have changed."""
+        return bool((self.settings or {}).get("read_anew"))
+
+    @property
     def first_readable(self) -> frozenset[str]:
         """Returns the IDs of the rows that were on sale before we could read their prices."""
         return frozenset((self.settings or {}).get("first_readable", ()))

@@ -233,7 +233,7 @@ def test_a_shared_or_new_barcode_or_another_bottling_keeps_no_wine(title, barcod
 def test_a_listing_that_is_stored_with_its_year_of_release_gets_its_vintage(monkeypatch):
     row = f"1;{MONTHELIE} (2024 release);2016;40"
     with monkeypatch.context() as as_before:
-        as_before.setattr("pricing.names.listed.has_only_release_year", lambda _: False)
+        as_before.setattr("pricing.names.listed.has_year_only_in_remarks", lambda _: False)
         as_before.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 8)
         misread = send("a", row, head=HEAD)[40]
     create_alert(misread, "35.00")
@@ -241,3 +241,4 @@ def test_a_listing_that_is_stored_with_its_year_of_release_gets_its_vintage(monk
     assert subjects() == []
     assert (Wine.objects.get(pk=misread).vintage, Wine.objects.get(pk=right).vintage) == (2024, 2016)
     assert (prices_of(misread), prices_of(right)) == ([], [40])
+    assert not Arrival.objects.exists()
