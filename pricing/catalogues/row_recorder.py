@@ -157,11 +157,11 @@ def _make_context(file: CatalogueFile, prices: Sequence[ListedPrice], rows: _Row
         is_correction=file.is_correction,
         is_read_anew=file.is_read_anew,
         lapses_unpriced=file.lapses_unpriced,
-        no_arrivals=file.first_readable.union(_find_renamed(file, source_ids)),
+        no_arrivals=file.first_readable.union(_find_with_new_ids(file, source_ids)),
     )
 
 
-def _find_renamed(file: CatalogueFile, source_ids: Sequence[str]) -> list[str]:
+def _find_with_new_ids(file: CatalogueFile, source_ids: Sequence[str]) -> list[str]:
     """Returns the rows that may only have a new ID because we now use another column, or read their size better."""
     if not file.is_read_anew:
         return []

@@ -74,9 +74,9 @@ class CaseRows:
         if _COUNT_TIMES_SIZE.search(size):  # “6 x 75cl”
             return None
         if is_pack(size):
-            if self._size.evidence is Evidence.CELLS or _COUNT_AND_SIZE.search(
-                size
-            ):  # “Comes in” above “OWC 12”, or “12/750ml”
+            if _COUNT_AND_SIZE.search(size):  # “12/750ml”
+                return self._size
+            if self._size.evidence is Evidence.CELLS:  # “Comes in” above “OWC 12”
                 return self._size
             return None  # “Size” above “Case of 6”
 
