@@ -63,7 +63,7 @@ def _classify_size(cell: str) -> str:
     if packing := try_read_packing(cell):
         is_case = packing.pack > 1
     elif pair := split_count(cell):
-        is_case = pair.count != "1"
+        is_case = pair.pack != "1"
     else:
         is_case = may_name_case(cell)
     return _classify_case(cell) if is_case else ""

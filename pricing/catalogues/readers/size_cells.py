@@ -38,10 +38,11 @@ _IN_TITLE = re.compile(
         (?![\w/]|[.,][0-9])""",
     re.VERBOSE | re.IGNORECASE,
 )
+_TIMES_HINT = re.compile(r"[0-9] ?[xX×*/]")  # most titles lack it, and a search for it is several times as fast
 
 
 class CountAndSize(NamedTuple):
-    count: str
+    pack: str
     size: str
 
 
@@ -56,7 +57,7 @@ class SizeCells:
     def read_size(self, cell: str) -> Bottles:
         """Reads a cell of a column for the size."""
         if pair := split_count(cell):
-            return self._read_one_size(pair.size)._replace(pack=pair.count)
+            return self._read_one_size(pair.size)._replace(pack=pair.pack)
         if _NUMBER.fullmatch(cell):
             return self._read_one_size(cell)
         return Bottles(_spell_magnum(cell))
@@ -65,7 +66,7 @@ class SizeCells:
         """Reads a cell of a column for the bottles in a case. It has a size only if the cell may state one."""
         if pair := split_count(cell):
             if pair.size in INNER_PACKS and not (self._has_sizes or self._unit):
-                return Bottles(pack=str(int(pair.count) * int(pair.size)))
+                return Bottles(pack=str(int(pair.pack) * int(pair.size)))
             return self.read_size(cell)
 
         count = read_count(cell)
@@ -109,7 +110,7 @@ def have_counts_and_sizes(cells: Sequence[str]) -> bool:
 
 def complete_title(title: str) -> tuple[str, Bottles | None]:
     """Adds the unit to a count and a size in a name: “Talbot 6x75” becomes “Talbot 6x75cl”. Also returns these two."""
-    found = _IN_TITLE.search(title)
+    found = _TIMES_HINT.search(title) and _IN_TITLE.search(title)
     if not found or begins_with_unit(title[found.end() :]) or states_weight(title):
         return title, None
     number = found["after_times"] or found["after_slash"]
