@@ -56,7 +56,7 @@ def test_the_cheapest_and_the_dearest_are_bottles_of_wine_in_stock(monkeypatch, 
 @pytest.mark.parametrize(
     "rows",
     [
-        ("Hollin Mixed Case of 6,,6.00", "Hollin Mixed Case of 12,,9000.00"),
+        ("Hollin Barolo 2015 2016,6 x 75cl,6.00", "Hollin Barolo 2017 2018,6 x 75cl,9000.00"),
         ("Hollin Barolo 2018,Jeroboam,6.00", "Hollin Barolo 2017,Jeroboam,9000.00"),
     ],
 )

@@ -211,8 +211,8 @@ def test_the_merchants_tax_setting_does_not_move_a_known_list_to_one_of_two_tied
 
 
 def test_a_tie_between_other_columns_leaves_the_tax_setting_its_say():
-    data = table("Wine,Vintage,Vintage,Price,Price inc VAT", "Hollin Barolo,2019,2019,140.00,160.00")
-    used_as = {"Wine": "title", "Vintage": "vintage", "Price": "", "Price inc VAT": "price"}
+    data = table("Wine,Our vintage,Label vintage,Price,Price inc VAT", "Hollin Barolo,2019,2019,140.00,160.00")
+    used_as = {"Wine": "title", "Our vintage": "vintage", "Label vintage": "", "Price": "", "Price inc VAT": "price"}
     [row], sheet = read_after(data, used_as, merchant_tax="included")
     assert (row.price, sheet.questions) == ("160.00", [])
 
