@@ -196,6 +196,7 @@ KINDS: tuple[Kind, ...] = (
     Kind(ColumnKind.MEASURE, "Total volume", ("unit pricing measure",)),
     Kind(ColumnKind.OFFER_TYPE, "Auction or retail", ("offer type", "sale type", "listing type")),
     Kind(ColumnKind.BUNDLE, "Bundle", ("is bundle", "bundle")),
+    Kind(ColumnKind.EXPIRY, "End of the offer", ("expiration date",)),
 )
 LABELS = {kind.key: kind.label for kind in KINDS}
 # A person may choose these for several columns.

@@ -65,6 +65,7 @@ class ColumnKind(StrEnum):
     TAX = "tax"
     OFFER_TYPE = "offer_type"
     BUNDLE = "bundle"
+    EXPIRY = "expiry"
     PRODUCER_ABOVE = "producer_above"
     BRAND = "brand"
     GRAPES = "grapes"
