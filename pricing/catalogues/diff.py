@@ -47,7 +47,7 @@ hashtextextended(concat_ws(E'\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, 
                            nullif(s.tags, ''), nullif(s.system_id, ''), nullif(s.handle, ''),
                            s.pack, s.unclear),
                  %(reading)s) AS details,
-hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability,
+hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability, nullif(s.own_price, ''),
                            {", ".join(f"s.{name}" for name in DETAILS_IN_FILES)}), %(reading)s) AS price_digest
 """
 # The offer on a listing's terms, with the amount that the merchant asks for the listing.

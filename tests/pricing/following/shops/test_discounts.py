@@ -163,3 +163,13 @@ def test_the_next_list_corrects_a_discount_that_is_stored_as_a_price_without_vat
     shop.check()
     assert shop.offers()[BOTTLE] == price
     assert not AnyOffer.objects.filter(tax="excluded").exists()
+
+
+def test_a_discount_ends_although_the_shops_own_price_has_taken_its_amount(site):
+    shop = followed(site, wine := simple(11, 1, 48))
+    shop.discount = 20
+    shop.check()
+
+    shop.discount, wine.variants[0].regular = 0, Decimal("38.40")
+    shop.check()
+    assert Listing.objects.values_list("shown_price", "discounted_price").get() == (Decimal("38.40"), None)
