@@ -66,6 +66,8 @@ class ExpectedPerson:
             self._disturb(watch)
             if not (keeps_unsent and watch.unsent):
                 self.watches.remove(watch)
+            elif not any(unsent.is_owed for unsent in watch.unsent.values()):  # it may have been sent, or dropped
+                self._doubt(watch, "UNCLEAR")
         self.cover(alert, now)
 
     def cover(self, alert: PersonsAlert, now: datetime) -> None:

@@ -27,7 +27,7 @@ class Watch:
     """What a person has heard of one wine from one alert.
 
     The wait between two emails begins when we find the news, so it may end earlier by as much as that `was_late`.
-    In `doubt`, a message only has to be true: after COUNTED, or if it is UNCLEAR which alert a message has told.
+    In `doubt`, a message only has to be true: after COUNTED, or if it is UNCLEAR what the alert has told.
     """
 
     alert: PersonsAlert
