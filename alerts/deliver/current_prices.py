@@ -79,7 +79,7 @@ class CurrentPrices:
             self._merchant_name(offer) == notification.merchant_name
             and (offer.wine_id, offer.key.terms) == (notification.wine_id, notification.facts.terms)
             and offer.price == price
-            and offer.occurred_at <= notification.occurred_at
+            and not _is_news_again(offer, notification)
             for offer in offers
         )
 
@@ -95,6 +95,11 @@ class CurrentPrices:
 
     def _merchant_name(self, offer: OfferNow) -> str:
         return self._market.stored(offer).conditions.merchant_name
+
+
+def _is_news_again(offer: OfferNow, notification: Notification) -> bool:
+    """Returns whether the price has gone and come back, which its alert must not tell twice. A low is new only once."""
+    return offer.occurred_at > notification.occurred_at and notification.alert.kind != Alert.Kind.LOW
 
 
 def read_terms(alert: Alert) -> AlertTerms:

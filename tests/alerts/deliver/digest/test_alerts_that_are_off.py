@@ -13,7 +13,7 @@ from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe
 from alerts.models import Alert, Digest, Notification
 from jobs.testing import run_pending
 from tests.helpers.alerts import digests
-from tests.helpers.alerts.market import ask, set_rates
+from tests.helpers.alerts.market import ask, sell, set_rates
 from tests.helpers.alerts.summaries import subscriber
 from tests.helpers.searches.shops import bottle, emails, send_list, watch
 
@@ -88,6 +88,18 @@ def test_a_summary_still_has_the_news_of_an_alerts_last_day(alice):
     Alert.objects.update(expires_at=timezone.now())
     write_summary(alice)
     assert read_summaries() == [["Barolo", "Chablis"]]
+
+
+def test_a_summary_has_a_new_low_that_went_up_and_down_before_it(alice):
+    barolo = bottle("Barolo")
+    for price, days_ago in ((125, 100), (120, 20)):
+        sell("GB", price, of=barolo, days_ago=days_ago)
+    ask(of=barolo, currency="GBP", kind=Alert.Kind.LOW, low_days=90)
+    for price in (100, 110, 100):
+        assert emails() == []
+        sell("GB", price, of=barolo)
+    write_summary(alice)
+    assert read_summaries() == [["Barolo"]]
 
 
 @pytest.mark.parametrize("is_written", [False, True])
