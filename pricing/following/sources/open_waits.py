@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from jobs.scheduler.job import Run
-from pricing.listings import early_readings, list_waits, recording, shown_prices, state
+from pricing.listings import early_readings, list_waits, recording, shown_price_rules, shown_prices, state
 from pricing.models import Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
@@ -37,22 +37,24 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
     locked = state.locking_rows().filter(merchant=merchant, system_id__any_of=system_ids)
     listings = {listing.source_id: listing for listing in locked}
     waits = list_waits.select_hopeless(now).filter(merchant=merchant, system_id__any_of=system_ids)
-    entered_prices = dict(waits.values_list("system_id", "entered_price"))
+    sent = {wait.system_id: PricePair(wait.entered_price, wait.displayed_price) for wait in waits}
 
     prices = []
     for listing in listings.values():
-        if entered := entered_prices.get(listing.system_id):
+        pair = sent.get(listing.system_id)
+        if pair and pair.entered:
+            pair = shown_price_rules.keep_new_rate(pair, state.price_pair(listing))
             price = ListedPrice(
                 listing.source_id,
                 state.listing_details(listing),
-                entered,
+                pair.shown or pair.entered,
                 listing.currency,
                 (listing.occurred_at or now) + INSTANT,
                 system_id=listing.system_id,
-                pair=PricePair(entered),
+                pair=pair,
             )
             prices.append(price)
 
     settled = shown_prices.settle(merchant, prices, listings, has_lost_list=True)
     recording.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
-    list_waits.give_up(merchant, entered_prices.keys())
+    list_waits.give_up(merchant, sent.keys())

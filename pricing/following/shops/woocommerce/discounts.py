@@ -25,6 +25,7 @@ from pricing.money.amount_text import NUMBER, amount_of
 from pricing.money.tax_rates import differ_by_tax_rate, may_differ_by_tax, round_to_cent
 from pricing.names.bottle_sizes import UnclearSizeError
 
+ROUNDING = Decimal("0.005")  # of a price. Shops round to five cents or to whole crowns, and no discount is that small
 # The shop's words after each of its prices, such as “ex VAT (£48.00 inc VAT)”.
 _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.DOTALL)
 _RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
@@ -54,7 +55,7 @@ def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_h
     if _RECOMMENDED.search(price_html):
         readings.reverse()
     own = round_to_cent(entered * _choose_tax_factor(readings))
-    return own if own - current > CENT else None
+    return own if own - current > max(CENT, own * ROUNDING) else None
 
 
 def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:

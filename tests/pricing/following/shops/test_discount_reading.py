@@ -127,3 +127,17 @@ def test_a_discount_gets_the_vat_and_the_minimum_quantity_of_the_own_price():
 def test_a_webhook_tells_the_shops_own_price_from_a_discount(regular, price_html, own, discounted):
     displayed = read_displayed_price(Decimal(40), Decimal(regular), "GBP", price_html)
     assert (displayed.own, displayed.discounted) == (Decimal(own), discounted and Decimal(discounted))
+
+
+@pytest.mark.parametrize(
+    ("entered", "regular", "price_html", "own"),
+    [
+        pytest.param(330, 413, "<del>£500</del> <ins>£399</ins>", "399", id="a sale without decimals"),
+        pytest.param(40, 40, "£32.00 – £40.00", "40", id="a range"),
+        pytest.param(40, 40, "£40.00 - £36.00 each by the dozen", "40", id="a lower price after a dash"),
+        pytest.param(40, 40, "£40.00 – £50.00 RRP", "40", id="a higher one"),
+    ],
+)
+def test_rounding_and_dashes_change_no_price_of_a_webhook(entered, regular, price_html, own):
+    displayed = read_displayed_price(Decimal(entered), Decimal(regular), "GBP", price_html)
+    assert (displayed.own, displayed.discounted) == (Decimal(own), None)

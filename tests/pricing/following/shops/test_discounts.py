@@ -173,3 +173,16 @@ def test_a_discount_ends_although_the_shops_own_price_has_taken_its_amount(site)
     shop.discount, wine.variants[0].regular = 0, Decimal("38.40")
     shop.check()
     assert Listing.objects.values_list("shown_price", "discounted_price").get() == (Decimal("38.40"), None)
+
+
+@pytest.mark.parametrize(("entered", "vat", "price"), [(35, "1.2", 42), (50, "1.2", 60), (40, "1.19", 48)])
+def test_without_its_list_a_net_shops_first_change_arrives_but_no_other_vat_on_the_old_price(site, entered, vat, price):
+    shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
+    shop.account = Viewer(Decimal(vat), 0)
+    with shop.failing_list(403):
+        reprice(shop, wine, entered)
+        shop.settle()
+        assert shop.offers() == {BOTTLE: 48}
+        for _ in range(2):
+            shop.pass_minutes(16)
+        assert shop.offers() == {BOTTLE: price}
