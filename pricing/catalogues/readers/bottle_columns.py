@@ -14,6 +14,7 @@ from pricing.catalogues.readers.packs import (
     is_pack,
     names_pack,
     read_count,
+    try_find_packing,
     try_read_packing,
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
@@ -67,6 +68,8 @@ class BottleColumns:
 
     def read(self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str) -> tuple[str, Bottles]:
         """Returns the row's title, with a unit after its size, and its bottles."""
+        if self._sizes.has_unusual_unit(cells.size):
+            cells = _keep_size_of_title(cells, title)
         bottles = self._combine(cells, unit)
         if self._completes_titles:
             title, bottles = self._add_title(title, bottles, unit)
@@ -99,7 +102,7 @@ class BottleColumns:
         elif unit.per == PER_CASE and not _has_count(bottles):
             bottles = bottles._replace(pack=unit.pack)  # that of a title, a heading or the name of the price
 
-        is_terse = split_count(cells.size) or (in_pack.size and split_count(cells.pack))
+        is_terse = split_count(cells.size) or split_count(cells.pack)
         return self._doubt_case(bottles, unit) if is_terse and bottles.is_case else bottles
 
     def _add_title(self, title: str, bottles: Bottles, unit: PriceUnit) -> tuple[str, Bottles]:
@@ -119,6 +122,14 @@ class BottleColumns:
         if is_known or is_unreadable:
             return bottles
         return bottles._replace(unclear=BOTTLE_OR_CASE)
+
+
+def _keep_size_of_title(cells: BottleCells, title: str) -> BottleCells:
+    """Lets a number keep its usual unit if the title has that size: “Gloria Magnum” with `1500` beside a `75`."""
+    usual, in_title = try_read_packing(cells.size), try_find_packing(title)
+    if usual and in_title and usual.size_ml == in_title.size_ml:
+        return cells._replace(size=f"{usual.size_ml} ml")
+    return cells
 
 
 def _choose_size(in_cells: Sequence[Bottles], section_size: str) -> Bottles:

@@ -11,6 +11,7 @@ from pricing.catalogues.readers.price_units import NOT_STATED, read_unit_line
 from pricing.catalogues.readers.tax_cells import override
 from pricing.money.currency_marks import split_currency
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
+from pricing.names.details import VINTAGE_WORDS
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
 from pricing.tables.headers import BOTTLE, normalize_name
 from pricing.tables.kinds import COLOUR_WORD
@@ -32,7 +33,7 @@ _MIXED_SIZES = re.compile(
 )
 _HALVES = re.compile(r"\b(?:mezz[ae] bottigli[ae]|medias? botellas?|halve fles(?:sen)?|halv ?flask[aeo]r?)\b")
 _PRODUCER = re.compile(r"(?:domaine|weingut|bodegas?|cantina|tenuta|azienda|maison|quinta|wijngoed) \w")
-_YEAR = re.compile(r"(?:(?:vintage|jahrgang|millesime|annata|anada|cosecha|jaargang|argang) )?((?:19|20)[0-9]{2})")
+_YEAR = re.compile(rf"(?:(?:{VINTAGE_WORDS}) )?((?:19|20)[0-9]{{2}})")
 
 
 class Context(NamedTuple):

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_read_packing
-from pricing.catalogues.readers.price_units import read_unit_cell
-from pricing.catalogues.readers.size_units import ColumnUnits, find_usual_unit
+from pricing.catalogues.readers.price_units import PriceUnit, read_unit_cell
+from pricing.catalogues.readers.size_units import UNITS, ColumnUnits, find_usual_unit
 from pricing.names.bottle_sizes import (
     BOTTLE_ML,
     LITRE_FRACTIONS_ML,
@@ -23,12 +23,14 @@ from pricing.names.bottle_sizes import (
 )
 from pricing.names.stated_terms import split_terms
 from pricing.tables.columns import most
+from pricing.tables.headers import PER_CASE
 from pricing.text import is_text
 
-INNER_PACKS = ("2", "3", "4", "6", "12", "24")  # `2 x 6` are twelve bottles, in a column without sizes
+INNER_PACKS = ("1", "2", "3", "4", "6", "12", "24")  # `2 x 6` are twelve bottles, in a column without sizes
 SMALLEST_BARE_SIZE = 75  # under “Pack”, a smaller number is a count
 _NUMBER = re.compile(r"[0-9]{1,5}(?:[.,][0-9]{1,4})?")
 _COUNT_AND_SIZE = re.compile(r"0*([1-9][0-9]{0,2})\s*[x×*/]\s*(.+)", re.IGNORECASE)
+_MILLILITRES = re.compile(r"([0-9]{3,5}) ?ml", re.IGNORECASE)
 _SHORT_MAGNUM = re.compile(r"\bmags?\b\.?", re.IGNORECASE)
 _AFTER_TIMES = "37[.,]5|50|75|150|187|300|375|500|600|750|1500|3000|6000"
 _AFTER_SLASH = "37[.,]5|75|150|375|750|1500"  # fewer, since “12/500” may be the twelfth bottle of an edition
@@ -51,8 +53,14 @@ class SizeCells:
 
     def __init__(self, unit: str, cells: Sequence[str]) -> None:
         self._unit = unit
-        self._units = ColumnUnits(filter(None, (_find_bare_number(_without_count(cell)) for cell in cells)))
+        self._units = ColumnUnits(filter(None, (_find_telling_number(_without_count(cell)) for cell in cells)))
+        bare = [] if unit else filter(_NUMBER.fullmatch, set(cells))
+        self._unusual = {number for number in bare if self._units.find(number) != find_usual_unit(number)}
         self._has_sizes = any(map(_has_size, set(cells)))
+
+    def has_unusual_unit(self, cell: str) -> bool:
+        """Returns whether the column's other cells give a bare number another unit than it has alone."""
+        return cell in self._unusual
 
     def read_size(self, cell: str) -> Bottles:
         """Reads a cell of a column for the size."""
@@ -65,6 +73,8 @@ class SizeCells:
     def read_pack(self, cell: str) -> Bottles:
         """Reads a cell of a column for the bottles in a case. It has a size only if the cell may state one."""
         if pair := split_count(cell):
+            if _is_case_word(pair.size):
+                return Bottles(pack=pair.pack)
             if pair.size in INNER_PACKS and not (self._has_sizes or self._unit):
                 return Bottles(pack=str(int(pair.pack) * int(pair.size)))
             return self.read_size(cell)
@@ -99,6 +109,17 @@ def split_count(cell: str) -> CountAndSize | None:
     return CountAndSize(*found.groups())
 
 
+def are_units(cells: Sequence[str]) -> bool:
+    """Returns whether a column has only the units of sizes, such as `cl` and `ml`."""
+    return bool(cells) and all(cell.lower() in UNITS for cell in cells)
+
+
+def add_unit(size: str, unit: str) -> str:
+    """Adds the unit to a bare number, unless no bottle has that size."""
+    with_unit = f"{size} {unit}"
+    return with_unit if unit and _NUMBER.fullmatch(size) and try_read_packing(with_unit) else size
+
+
 def have_counts_and_sizes(cells: Sequence[str]) -> bool:
     """Returns whether the cells are like `12/750`. Many must be standard bottles, unlike scores such as `17/20`."""
     if not most(cells, _COUNT_AND_SIZE.fullmatch):
@@ -127,7 +148,20 @@ def _without_count(cell: str) -> str:
 def _has_size(cell: str) -> bool:
     """Returns True for “6x75cl” and “12/750”, but not for “6”, “OWC 6” or “2x6”."""
     pair = split_count(cell)
-    return pair.size not in INNER_PACKS if pair else names_size(cell)
+    if pair is None:
+        return names_size(cell)
+    return pair.size not in INNER_PACKS and not _is_case_word(pair.size)
+
+
+def _is_case_word(text: str) -> bool:
+    """Returns True for the “cs” of “6/cs”."""
+    return read_unit_cell(text) == PriceUnit(PER_CASE)
+
+
+def _find_telling_number(text: str) -> str:
+    """Returns a number that shows how its column is written. Beside “750 ml”, a bare 500 is no 5 litres."""
+    in_millilitres = _MILLILITRES.fullmatch(text)
+    return in_millilitres[1] if in_millilitres else _find_bare_number(text)
 
 
 def _find_bare_number(text: str) -> str:

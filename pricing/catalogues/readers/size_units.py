@@ -24,9 +24,11 @@ class ColumnUnits:
     def find(self, number: str) -> str:
         """Returns the unit of one of the column's numbers, or "" if it is unclear."""
         proven = [unit for unit in _list_possible_units(number) if unit in self._proofs]
+        usual = find_usual_unit(number)
+        if proven == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
+            return ""
         if len(proven) == 1:
             return proven[0]
-        usual = find_usual_unit(number)
         is_stray = self._proofs[usual] < STRAY_SHARE * self._proofs.total()
         return "" if proven and is_stray else usual
 

@@ -36,11 +36,41 @@ def packing_of(row):
         (("1500", "500"), [1_500, 500]),
         (("3", "6", "12"), [HELD] * 3),
         (("75", "6"), [750, HELD]),
+        (("750ml", "70", "1500", "500"), [750, 700, 1_500, 500]),
+        (("0.75", "25"), [750, HELD]),
     ],
 )
 def test_a_number_has_the_unit_of_its_column(cells, sizes):
     packings, questions = read("Size;Price", *cells)
     assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
+
+
+def test_a_number_keeps_the_size_that_its_name_has():
+    rows = ["Hollin Barolo 2019;75;40", "Hollin Barolo Magnum 2019;1500;90", "Falk Tokaji 50cl 2017;500;30"]
+    taken = take(table("Wine;Size;Price", *rows))
+    assert [packing_of(row) for row in taken.raw] == [(1, 750), (1, 1_500), (1, 500)]
+
+
+def test_the_next_column_may_have_the_unit_of_each_size():
+    packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;L", "300;cl")
+    assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
+    assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
+
+
+@pytest.mark.parametrize(("cells", "counts"), [(("6/cs", "12/case"), [6, 12]), (("1x6", "1x1", "1x12"), [6, 1, 12])])
+def test_a_column_of_packs_may_have_only_counts(cells, counts):
+    assert read("Pack;Bottle price", *cells)[0] == [(1, 750)] * len(cells)
+    assert read("Pack;Case price", *cells)[0] == [(count, 750) for count in counts]
+
+
+def test_a_plain_price_is_not_divided_by_a_terse_count_before_the_answer():
+    packings, questions = read("Size;Pack;Price", "75cl;1x6")
+    assert (packings, bool(questions)) == ([HELD], True)
+
+
+@pytest.mark.parametrize("name", ["Price this year", "Price of the day"])
+def test_a_price_whose_name_ends_like_a_date_is_the_price(name):
+    assert [row.price for row in take(table(f"Wine;{name}", "Hollin Barolo 2019;40")).raw] == ["40"]
 
 
 @pytest.mark.parametrize(("usual", "stray", "expected"), [("75", "750", HELD), ("750", "75", (1, 1_500))])

@@ -25,6 +25,8 @@ from pricing.names.matching import describe_listing
         ("Château Lestage 2016 release date 2024", "", 2016, "Château Lestage"),
         # These years are vintages.
         ("Château Lestage (2017)", "2016", 2017, "Château Lestage"),
+        ("Château Lestage (Jahrgang 2017)", "2016", 2017, "Château Lestage (Jahrgang)"),
+        ("Château Lestage (2017 Vintage)", "2016", 2017, "Château Lestage (Vintage)"),
         ("Château Lestage 2017 (ex château)", "2016", 2017, "Château Lestage (ex château)"),
         ("Château Lestage (rouge 2017)", "", 2017, "Château Lestage (rouge)"),
         ("Duval 2004 disgorgement date 2019", "", 2004, "Duval disgorgement date 2019"),
