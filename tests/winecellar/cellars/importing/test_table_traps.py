@@ -400,7 +400,19 @@ def test_the_colour_of_a_label_does_not_replace_that_of_the_wine():
     assert lots(table("Wine,Label,Colour,Qty", "Musar,white,red,1"), "colour") == [("Musar", 1, "red")]
 
 
-@pytest.mark.parametrize("name", ["Einkaufsdatum", "Innkjopsdato", "Paid on", "Fecha precio", "Wertdatum", "Kaufjahr"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "Einkaufsdatum",
+        "Innkjopsdato",
+        "Paid on",
+        "Fecha precio",
+        "Wertdatum",
+        "Kaufjahr",
+        "Price valid on",
+        "Price year",
+    ],
+)
 def test_a_column_that_is_named_as_a_date_is_never_a_price(name):
     parsed = table(f"Name,Jahrgang,Bestand,Einkaufspreis_CHF,{name}", "Musar,2016,2,,45300")
     assert lots(parsed, "paid", "imported_value") == [("Musar", 2, None, None)]
