@@ -22,7 +22,7 @@ from pricing.names.matching import describe_facts, find_mismatch
 from pricing.names.new_wines import WineProfile
 from pricing.names.stated_terms import NO_TERMS, split_title
 from pricing.terms import PLAIN, Terms
-from pricing.text import fold
+from pricing.text import fold, words
 from winecellar.upgrades.rematching.moves import move_away
 from winecellar.upgrades.rematching.stored_wines import StoredWine, load_stored_wines
 from winecellar.upgrades.rematching.terms import give_terms_of_titles
@@ -125,7 +125,9 @@ def _new_facts(stored: StoredWine) -> dict[str, str]:
         return {}
     described = state.describe_stored(founder)
     own = describe_facts(WineProfile(wine.name, wine.producer, wine.colour, wine.country, wine.region), wine)
-    is_sound = own.clean_title == wine.name and compare(own.name, described.name) >= Likeness.LIKELY
-    if is_sound and fold(wine.name) != fold(described.facts.name):
-        return {}  # it has the name of its other vintages
+    if own.clean_title == wine.name and fold(wine.name) != fold(described.facts.name):
+        is_like_title = compare(own.name, described.name) >= Likeness.LIKELY
+        has_other_words = not set(words(wine.name)) <= set(words(f"{founder.producer} {founder.title}"))
+        if is_like_title or has_other_words:
+            return {}  # it has the name of its other vintages, or of an earlier title
     return {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
