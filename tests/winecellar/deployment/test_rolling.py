@@ -347,7 +347,7 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     for release in releases:
         code = release.manage("shell", "-v", "0", "-c", "import alerts; print(alerts.__file__)")
         assert Path(code) == release.folder / "alerts/__init__.py", "each release runs its own code"
-    assert run(before, "watch(); finish(); send(44)") == ["emails: 11 17 27 31 31 66"]
+    assert run(before, "send(50); finish(); watch(); finish(); send(44)") == ["emails: 11 17 27 31 31 66", "emails:"]
     assert run(after, "finish(); send(42); finish()") == ["emails: 44 44", "emails:"]
     before.manage("migrate", "-v", "0")  # as when an old host restarts
     run(before, "send(30)")
