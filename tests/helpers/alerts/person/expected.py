@@ -110,6 +110,8 @@ class ExpectedPerson:
         """News that a push has only counted is not sent yet. A later push may name it."""
         email = watch.unsent.get(EMAIL)
         if watch.is_only_counted and email and email.unaware:
+            if email.news_count > 1:  # another way may have named the earlier news
+                self._doubt(watch, "UNCLEAR")
             watch.model, watch.is_only_counted = email.unaware, False
             watch.found_at = watch.model.due_at
             for unsent in watch.unsent.values():
@@ -204,7 +206,7 @@ class ExpectedPerson:
     def _is_emailed_now(self, unsent: Unsent) -> bool:
         if unsent.is_collected:
             return unsent.is_in_summary and self.frequency != NEVER
-        return self.frequency == IMMEDIATE
+        return self.frequency == IMMEDIATE and not unsent.may_be_collected
 
     def _find_told(self, way: str, messages: list[Received], now: datetime) -> dict[Watch, bool]:
         """Returns the watches whose news these messages may have told, and whether that is certain."""
@@ -236,7 +238,8 @@ class ExpectedPerson:
         """The first way to tell news sets the price that the alert knows, and so does each email."""
         if not told:
             return
-        if not any(told.values()) and watch.has_news:
+        may_know_other_price = EMAIL in told and watch.model.known != self._past(watch.wine).offer
+        if not any(told.values()) and (watch.has_news or may_know_other_price):
             self._doubt(watch, "UNCLEAR")
         if watch.may_be_due(now) or told.get(EMAIL):
             for unsent in watch.unsent.values():
@@ -257,9 +260,11 @@ class ExpectedPerson:
     def _settle(self, watch: Watch, now: datetime) -> None:
         """Each way that is not away has dealt with what waited for it."""
         for way, unsent in list(watch.unsent.items()):
+            if way == EMAIL and self.frequency in (DAILY, WEEKLY):
+                unsent.may_be_collected = True
             if way in self.away:
                 continue
-            if way == EMAIL and self.frequency in (DAILY, WEEKLY):
+            if unsent.may_be_collected and self.frequency != NEVER:
                 unsent.is_collected = True
             elif way == EMAIL and self.frequency == NEVER:
                 self._leave_in_inbox(watch, now)

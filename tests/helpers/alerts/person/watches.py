@@ -19,6 +19,7 @@ class Unsent:
     is_owed: bool = True
     news_count: int = 0  # that other ways have told
     is_collected: bool = False  # for a summary
+    may_be_collected: bool = False  # while the mail server is away, we cannot tell
     is_in_summary: bool = False  # that waits for the mail server
 
 
