@@ -1,7 +1,7 @@
 """Audits all pinned packages, since a site can install each file of pins: `make audit`.
 
-Writes an SBOM (CycloneDX) of requirements.txt, warns about outdated pins, and fails on known vulnerabilities. Without a
-network the last two are skipped with a message.
+Writes an SBOM (CycloneDX) of requirements.txt, warns about outdated pins, and fails on known vulnerabilities. It names
+the packages that it cannot look up, for example without a network, but does not fail for them.
 """
 
 from __future__ import annotations
@@ -21,6 +21,8 @@ BIN = Path(sys.executable).parent
 SECONDS = 180
 # Error messages of pip-audit without a valid response from the vulnerability database.
 UNREACHABLE = ("ConnectionError", "Could not connect", "ServiceError", "HTTPError", "JSONDecodeError", "Max retries")
+# Why pip-audit skips a package. A mirror may answer so for all of them.
+UNKNOWN_TO_INDEX = "the package index has no data on them"
 
 
 class NoDatabaseError(Exception):
@@ -66,29 +68,44 @@ def look_up(versions: dict[str, str]) -> list[dict[str, Any]]:
         if any(word in done.stderr for word in UNREACHABLE):
             raise NoDatabaseError(done.stderr.strip().splitlines()[-1][:100]) from None
         raise SystemExit(done.stderr) from None
-    if all("skip_reason" in package for package in packages):
-        raise NoDatabaseError("the package index is a mirror without it")
     return packages
 
 
 def audit() -> int:
-    """Prints the known vulnerabilities, and returns the exit status."""
-    packages = []
-    try:
-        for versions in group_pins():
-            packages += look_up(versions)
-    except NoDatabaseError as error:
-        print(f"audit: skipped, the vulnerability database cannot be asked: {error}")
-        return 0
+    """Prints the known vulnerabilities and the packages that were not looked up. Returns the exit status."""
+    vulnerability_count = audited_count = pin_count = 0
+    for versions in group_pins():
+        audited = _audit_group(versions)
+        vulnerability_count += sum(len(package["vulns"]) for package in audited)
+        audited_count += len(audited)
+        pin_count += len(versions)
 
-    count = 0
-    for package in packages:
-        for vulnerability in package.get("vulns", []):
+    if not audited_count:
+        print(f"audit: skipped, since none of the {pin_count} packages could be looked up")
+        return 0
+    print(f"audit: {vulnerability_count} known vulnerabilities in {audited_count} of {pin_count} packages")
+    return 1 if vulnerability_count else 0
+
+
+def _audit_group(versions: dict[str, str]) -> list[dict[str, Any]]:
+    """Prints the result for these pins, and returns the entries of those that the database has answered for."""
+    try:
+        audited = [package for package in look_up(versions) if "skip_reason" not in package]
+        reason = UNKNOWN_TO_INDEX
+    except NoDatabaseError as error:
+        audited = []
+        reason = f"the vulnerability database cannot be asked ({error})"
+
+    audited_names = {package["name"] for package in audited}
+    skipped = [f"{name} {version}" for name, version in versions.items() if name not in audited_names]
+    if skipped:
+        print(f"warning: not looked up, since {reason}: {', '.join(skipped)}")
+
+    for package in audited:
+        for vulnerability in package["vulns"]:
             fixed_in = ", ".join(vulnerability["fix_versions"]) or "no version yet"
             print(f"{package['name']} {package['version']}: {vulnerability['id']}, fixed in {fixed_in}")
-            count += 1
-    print(f"audit: {count} known vulnerabilities in {len(packages)} packages")
-    return 1 if count else 0
+    return audited
 
 
 def warn_about_old_pins() -> None:
