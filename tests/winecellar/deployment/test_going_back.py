@@ -57,6 +57,7 @@ def test_the_previous_release_serves_the_data_of_this_one(tmp_path: Path) -> Non
 
     section = (ROOT / "docs/hosting/upgrade.md").read_text().partition("\n## Go back\n")[2].partition("\n## ")[0]
     install, commands = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    assert install.startswith(". .venv/bin/activate\n")  # or pip would install it into another Python
     assert f"@{PREVIOUS_RELEASE}'" in install  # `old` has the code that it would install
     with terminal(commands, code=old, home=home, port=port):
         assert "Solenne" in read_wines_page(port)
