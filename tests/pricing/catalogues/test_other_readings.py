@@ -176,7 +176,7 @@ def test_names_beside_a_description_are_not_asked_about():
 
 
 def read_after(data, used_as, **settings):
-    """Reads a list after one whose columns 0.10.0 has used in these ways, without a question."""
+    """Reads a list after one whose columns we have used in these ways, without a question."""
     columns = [{"name": name, "used_as": kind, "examples": [], "is_clear": True} for name, kind in used_as.items()]
     last = {"name": "", "format": "delimited", "skipped": "", "columns": columns, "questions": [], "waits": False}
     stream = io.BytesIO(data.encode())

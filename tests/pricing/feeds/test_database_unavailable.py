@@ -1,4 +1,4 @@
-"""Row 103: while the database cannot take prices the feed says 503 and when to come again, and nothing about why."""
+"""While the database cannot take prices, the feed answers 503 and says when to try again, but not why."""
 
 from contextlib import contextmanager
 

@@ -1,4 +1,4 @@
-"""Row 102: how often a merchant may call."""
+"""The feed limits how often a merchant may call."""
 
 import pytest
 from django.db import connection
