@@ -136,7 +136,8 @@ def _make_counts(draft: ReportDraft, chosen: Sequence[WaitingNotification], tota
     for row in chosen:
         ids_by_alert[row.alert_id].append(row.id)
 
-    # Some stored drafts have taken wines without adding them to a group.
+    # A draft that is older than the column `wine_groups` has its first wines in no group. An upgraded database or a
+    # restored backup can always bring one, so this check stays.
     has_all_groups = sum(size for _, size in draft.wine_groups) == draft.wine_count
     groups = {}
     if unnamed and len(ids_by_alert) > 1 and has_all_groups:

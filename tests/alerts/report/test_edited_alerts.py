@@ -151,6 +151,18 @@ def test_the_email_of_a_persons_other_searches_counts_only_their_wines_and_each_
     assert summarize(emails()) == [(["Barolo", "Malbec"], 25)]
 
 
+def test_a_stored_draft_without_groups_counts_all_its_wines():
+    wines = list_wines(barolo=13, chablis=14, malbec=12)
+    watch("", 50)
+    watch("barolo", 50)
+    emails()
+    reduce(wines, barolo=40, chablis=25, malbec=40)
+    draft_half()
+
+    ReportDraft.objects.update(wine_groups=[])  # as `migrate` leaves it
+    assert [count(email) for email in emails()] == [39]
+
+
 def test_an_email_that_the_mail_server_refuses_during_the_edit_is_not_sent_later():
     wines = list_wines(chablis=2, malbec=2)
     alert = watch("", 50)
