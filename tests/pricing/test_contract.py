@@ -16,14 +16,14 @@ READABLE = {
     "2026-03-14T00:00:00-00:30": datetime(2026, 3, 14, tzinfo=timezone(-timedelta(minutes=30))),
 }
 UNREADABLE = {
-    "row 75 empty": "",
-    "row 76 naive": "2026-03-14T09:12:04",
-    "row 77 date only": "2026-03-14",
-    "row 78 week date": "2026-W11-6T09:12:04Z",
-    "row 79 30 February": "2024-02-30T09:12:04Z",
-    "row 80 24:00": "2026-03-14T24:00:00Z",
-    "row 81 second 60": "2026-03-14T09:12:60Z",
-    "row 82 offset +25:00": "2026-03-14T09:12:04+25:00",
+    "empty": "",
+    "naive": "2026-03-14T09:12:04",
+    "date only": "2026-03-14",
+    "week date": "2026-W11-6T09:12:04Z",
+    "30 February": "2024-02-30T09:12:04Z",
+    "24:00": "2026-03-14T24:00:00Z",
+    "second 60": "2026-03-14T09:12:60Z",
+    "offset +25:00": "2026-03-14T09:12:04+25:00",
     "offset +16:00": "2026-03-14T09:12:04+16:00",
     "offset without colon": "2026-03-14T09:12:04+0100",
     "space for T": "2026-03-14 09:12:04Z",
@@ -60,7 +60,7 @@ def test_postgres_reads_every_time_as_python_does_to_the_microsecond():
 
 @pytest.mark.django_db
 def test_postgres_and_python_agree_about_the_pattern():
-    calendar = {"row 79 30 February", "year 0"}  # these have the right form and no such day
+    calendar = {"30 February", "year 0"}  # these have the right form and no such day
     for name, text in UNREADABLE.items():
         with connection.cursor() as cursor:
             cursor.execute("SELECT %s ~ %s", [text, TIME_PATTERN])
