@@ -18,7 +18,7 @@ from pricing.feeds.raw_requests import FeedRequest
 from pricing.following.pasted import documents
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
-from pricing.following.webhooks import intake, other_prices, updates
+from pricing.following.webhooks import intake, unused_webhooks, updates
 from pricing.hooks.fields import NOT_A_REQUEST, PRICES, merchant_of, raw_body_id, read_time_of, terms_of
 from pricing.listings import recording
 from pricing.models import RawBody, Wine
@@ -133,5 +133,5 @@ def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:
     if update is None:
         raise ReadaptError("the original request is not a shop's webhook")
     request = _to_request(RawBody.objects.select_related("merchant").get(pk=raw_id))
-    if not other_prices.divert(request, now=now):
+    if not unused_webhooks.note_if_unused(request, now=now):
         updates.record_update(request.merchant, update, dead_letter.attributes, now)

@@ -18,7 +18,7 @@ A webhook…
   has a price in doubt            waits; the offer stays      doubted  doubted  doubted  doubted  hold_prices
   leaves a variation to the list  the offer ends              urgent   urgent   urgent   urgent   begin
   is older than the last list     dropped                     urgent   urgent   urgent   doubted  begin
-  is about other prices           dropped                     none     quiet    urgent   doubted  other_prices.py
+  is unused, as from a copy       dropped                     none     quiet    urgent   doubted  unused_webhooks.py
   comes while we have no list     judged without a list       none     none     none     none     begin
 The shop's list…
   was read before the wait        dropped                     -        quiet    urgent   doubted  drop_outdated

@@ -70,7 +70,7 @@ class PriceSource(models.Model):
         editable=False,
         help_text="When a webhook or an export last left a doubt that its list has to settle.",
     )
-    # See following/webhooks/other_prices.py.
+    # See following/webhooks/unused_webhooks.py.
     unused_webhook_at = models.DateTimeField(
         null=True, editable=False, help_text="When a webhook was last about other prices than those in its list."
     )

@@ -336,7 +336,7 @@ _ANSWERS: dict[str, Schema] = {
         {
             "ignored": {
                 "description": "Why the webhook was ignored.",
-                "enum": [shops_intake.UNKNOWN_TOPIC, shops_intake.OTHER_PRICES],
+                "enum": [shops_intake.UNKNOWN_TOPIC, shops_intake.UNUSED_WEBHOOK],
             },
             "unreadable": _UNREADABLE,
         },

@@ -14,7 +14,7 @@ from pricing.following.shops.alerted import alerted_listings, may_be_searched
 from pricing.following.shops.downloader import delete_old_downloads
 from pricing.following.sources import open_waits
 from pricing.following.sources.services import check_command, discard
-from pricing.following.webhooks import other_prices
+from pricing.following.webhooks import unused_webhooks
 from pricing.models import PriceSource, RatesFile
 
 # Comparing a shop's wines with all searches is costly, so each shop waits this long for it, and a run takes few shops.
@@ -41,9 +41,9 @@ def queue_due_sources(run: Run) -> None:
         due = list(PriceSource.objects.raw(CLAIM_DUE, parameters))
         publish([check_command(source) for source in due])
     open_waits.follow_up(run, now)
-    for source_id in other_prices.select_shops_to_read().values_list("pk", flat=True):
+    for source_id in unused_webhooks.select_shops_to_read().values_list("pk", flat=True):
         with run.fenced():
-            other_prices.ask_for_list(source_id, now=now)
+            unused_webhooks.ask_for_list(source_id, now=now)
     is_expired = Q(followed_at=None, created_at__lt=now - settings.SOURCE_PREVIEW_RETENTION)
     for expired in [*PriceSource.shops.filter(is_expired), *RatesFile.objects.filter(is_expired)]:
         with run.fenced():

@@ -110,7 +110,7 @@ def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
 
 
 def has_unused_webhooks(source: PriceSource, now: datetime) -> bool:
-    """Returns whether a shop that we still follow has recently had a webhook about other prices."""
+    """Returns whether a shop that we still follow has recently had an unused webhook."""
     if source.stopped_at or source.unused_webhook_at is None:
         return False
     return now - source.unused_webhook_at < UNUSED_WEBHOOK_SHOWN_FOR

@@ -25,7 +25,7 @@ from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
-from pricing.following.webhooks import other_prices, updates
+from pricing.following.webhooks import unused_webhooks, updates
 from pricing.listings.results import ListingResult
 
 log = structlog.get_logger(__name__)
@@ -36,7 +36,7 @@ LONGEST_EXCERPT = 20_000
 LONGEST_TOPIC = 100
 # `ignored` in the answer.
 UNKNOWN_TOPIC = "unknown topic"
-OTHER_PRICES = "other prices"
+UNUSED_WEBHOOK = "other prices"
 
 COUNT_IGNORED = """
 INSERT INTO pricing_ignoredwebhook AS stored (merchant_id, system, count, last_topic, last_at)
@@ -66,8 +66,8 @@ def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) ->
 
 
 def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: dict[str, str]) -> Answer:
-    if other_prices.divert(request, now=request.received_at):
-        return {**_render([]), "ignored": OTHER_PRICES}
+    if unused_webhooks.note_if_unused(request, now=request.received_at):
+        return {**_render([]), "ignored": UNUSED_WEBHOOK}
 
     if not request.merchant.website and shopify.DOMAIN in request.headers:
         request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved

@@ -1,4 +1,4 @@
-"""Recognises a webhook that is about other prices than those that we follow, and asks for the shop's list instead.
+"""Recognises an unused webhook, which is about other prices than those that we follow, and asks for the list instead.
 
 A copy of a WooCommerce shop has the shop's secret, and sends its own prices. Shopify sends the prices of a shop's main
 market, whichever market we follow. Such a webhook changes no offer. But it may still report a real change, since a shop
@@ -26,8 +26,8 @@ MIN_PAUSE = timedelta(minutes=30)
 PAUSE_PER_PAGE = timedelta(minutes=5)
 
 
-def divert(request: FeedRequest, *, now: datetime) -> bool:
-    """Returns whether a webhook is about other prices. If so, notes it for operators, and asks for the list.
+def note_if_unused(request: FeedRequest, *, now: datetime) -> bool:
+    """Returns whether a webhook must stay unused. If so, notes it for operators, and asks for the list.
 
     Call it in a transaction.
     """
