@@ -249,7 +249,7 @@ class SearchKey(models.Model):
 
 
 class AlertMatch(BaseMemory):
-    """What an alert remembers of one of its wines, if it follows several or has no price."""
+    """What an alert remembers of one of its wines, if it reports any drop, or follows or has followed several."""
 
     class State(models.TextChoices):
         ARMED = "armed"  # no offer meets the alert, or its owner does not know yet

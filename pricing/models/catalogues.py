@@ -354,7 +354,7 @@ class Listing(OfferDetails):
     price = models.DecimalField(max_digits=NATIVE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
     # Of a WooCommerce product, also while it is sold out.
     entered_price = native_price_field("The price as the merchant has entered it, which may be without VAT.")
-    shown_price = native_price_field("The price that the shop’s visitors see.")
+    shown_price = native_price_field("The price that the shop shows its visitors, which may be struck out.")
     discounted_price = native_price_field("What visitors pay instead, while a plugin strikes out the shown price.")
     is_pair_assumed = models.BooleanField(
         default=False, db_default=False, editable=False, help_text="The shown price came later, with the shop’s list."
