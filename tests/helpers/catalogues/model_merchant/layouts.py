@@ -35,12 +35,15 @@ IN_TEXT = (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN, Sizes.BOTH_IN_NAME)
 IN_ONE_CELL = (Sizes.BOTH_UNDER_SIZE, Sizes.BOTH_UNDER_PACK, Sizes.BOTH_UNDER_UNKNOWN_NAME, Sizes.BOTH_IN_NAME)
 PLAIN = (Prices.PLAIN_FOR_BOTTLE, Prices.PLAIN_FOR_CASE)
 FOR_CASE = (Prices.CASE, Prices.CASE_BY_TITLE, Prices.PLAIN_FOR_CASE)
-FURTHER_COLUMNS = ("id", "stock", "score", "cost", "stock value", "duty", "date")
+FURTHER_COLUMNS = ("id", "stock", "score", "cost", "stock value", "duty", "date", "expiry")
 
 
 @dataclass(frozen=True)
 class ListLayout:
-    """`unit` is ml, cl or l. `unit_in` is the cell, the header or nowhere. `times` stands between count and size."""
+    """`unit` is ml, cl or l. `unit_in` is the cell, the header, the next column or nowhere.
+
+    `times` stands between count and size, and `after_count` follows a count in a column of its own.
+    """
 
     language: str
     file_type: str
@@ -52,10 +55,12 @@ class ListLayout:
     unit_in: str
     has_size_names: bool
     times: str
+    after_count: str
     prices: Prices
     has_vintage_column: bool
     has_remarks: bool
     has_past_price: bool
+    names_prices_by_year: bool
     has_unreadable_size: bool
     further_columns: tuple[str, ...]
 
@@ -83,10 +88,12 @@ def choose_layout(random: Random) -> ListLayout:
         unit_in=unit_in,
         has_size_names=has_size_names,
         times=times,
+        after_count=random.choice(("", "", "", "x", " x")),
         prices=prices,
         has_vintage_column=random.random() < 0.7,
         has_remarks=random.random() < 0.5,
         has_past_price=prices is Prices.BOTTLE and random.random() < 0.4,
+        names_prices_by_year=random.random() < 0.3,
         has_unreadable_size=sizes not in IN_TEXT and random.random() < 0.2,
         further_columns=tuple(name for name in FURTHER_COLUMNS if random.random() < 0.3),
     )
@@ -95,7 +102,9 @@ def choose_layout(random: Random) -> ListLayout:
 def _choose_place_of_unit(sizes: Sizes, random: Random) -> str:
     if sizes in (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN):
         return "cell"
-    if sizes in (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS, Sizes.BOTH_UNDER_SIZE):
+    if sizes in (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS):
+        return random.choice(("cell", "header", "next column", "nowhere", "nowhere"))
+    if sizes is Sizes.BOTH_UNDER_SIZE:
         return random.choice(("cell", "header", "nowhere", "nowhere"))
     return random.choice(("cell", "nowhere", "nowhere"))
 

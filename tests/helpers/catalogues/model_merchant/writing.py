@@ -2,7 +2,7 @@
 
 import csv
 import io
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from random import Random
 from typing import NamedTuple
@@ -17,6 +17,7 @@ WORDS = {
     "name": ("Wine", "Wein", "Désignation"),
     "vintage": ("Vintage", "Jahrgang", "Millésime"),
     "size": ("Size", "Inhalt", "Contenance"),
+    "unit": ("Unit", "Einheit", "Unité"),
     "count": ("Bottles per case", "VPE", "Colisage"),
     "pack": ("Pack", "VPE", "Colisage"),
     "unknown": ("Fmt", "Abf.", "Cond."),
@@ -25,6 +26,8 @@ WORDS = {
     "case price": ("Case price", "Kistenpreis", "Prix caisse"),
     "terse price": ("EUR p/bt", "EUR p. Fl.", "EUR p/bt"),
     "past price": ("Last Offer Price EUR", "Letzter Preis EUR", "Dernier prix EUR"),
+    "this year": ("Retail price this year", "Verkaufspreis dieses Jahr", "Prix de vente cette année"),
+    "last year": ("Price last year", "Preis letztes Jahr", "Prix année dernière"),
     "per bottle": ("All prices per bottle", "Preise je Flasche", "Prix par bouteille"),
     "per case": ("All prices per case", "Preise je Karton", "Prix par caisse"),
     "id": ("SKU", "Artikelnummer", "Référence"),
@@ -34,8 +37,10 @@ WORDS = {
     "stock value": ("Value EUR", "Wert EUR", "Valeur EUR"),
     "duty": ("Deposit EUR", "Pfand EUR", "Consigne EUR"),
     "date": ("Price date", "Preisdatum", "Date du prix"),
+    "expiry": ("Expiration date", "Ablaufdatum", "Date d'expiration"),
 }
 UNITS_ML = {"ml": 1, "cl": 10, "l": 1_000}
+UNIT_SPELLINGS = {"ml": ("ml", "ML"), "cl": ("cl", "cl."), "l": ("l", "Ltr", "Liter")}
 SIZE_NAMES = {375: ("Half", "halves"), 1_500: ("Magnum", "Mag", "Mags"), 3_000: ("Double Magnum",)}
 UNREADABLE_SIZE = "Grd Fmt"
 Cell = str | int | Decimal
@@ -64,6 +69,9 @@ def write_list(layout: ListLayout, random: Random) -> WrittenList:
     cells = [_write_row(row, number, layout, random) for number, row in enumerate(rows)]
     columns = list(cells[0])
     random.shuffle(columns)
+    if "unit" in columns:
+        columns.remove("unit")
+        columns.insert(columns.index("size") + 1, "unit")
 
     lines: list[list[Cell]] = []
     if layout.prices in (Prices.BOTTLE_BY_TITLE, Prices.CASE_BY_TITLE):
@@ -126,13 +134,15 @@ def _write_row(row: WrittenRow, number: int, layout: ListLayout, random: Random)
         "stock value": stock.bottle_price * in_stock,
         "duty": Decimal("0.25"),
         "date": 45_300 + number,  # as Excel counts days
+        "expiry": "1900-01-01",  # as stock systems write an empty date
     }
     return cells | {column: further[column] for column in layout.further_columns}
 
 
 def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[str, Cell]:
     size_ml, count = row.stock.size_ml, row.stock.count
-    size = _write_volume(size_ml, layout)
+    unit = random.choice(list(UNITS_ML)) if layout.unit_in == "next column" else layout.unit
+    size = number = _write_volume(size_ml, replace(layout, unit=unit))
     if not row.is_readable:
         size = UNREADABLE_SIZE
     elif layout.has_size_names and size_ml in SIZE_NAMES:
@@ -141,17 +151,21 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
     if layout.sizes in IN_ONE_CELL:
         size = f"{count}{layout.times}{size}"
 
+    count_cell = f"{count}{layout.after_count}" if layout.after_count else count
     by_place: dict[Sizes, dict[str, Cell]] = {
         Sizes.SIZE_ALONE: {"size": size},
         Sizes.HEADING_ALONE: {},
-        Sizes.TWO_COLUMNS: {"size": size, "count": count},
-        Sizes.NAME_AND_COLUMN: {"name": size, "count": count},
+        Sizes.TWO_COLUMNS: {"size": size, "count": count_cell},
+        Sizes.NAME_AND_COLUMN: {"name": size, "count": count_cell},
         Sizes.BOTH_UNDER_SIZE: {"size": size},
         Sizes.BOTH_UNDER_PACK: {"pack": size},
         Sizes.BOTH_UNDER_UNKNOWN_NAME: {"unknown": size},
         Sizes.BOTH_IN_NAME: {"name": size},
     }
-    return by_place[layout.sizes]
+    cells = by_place[layout.sizes]
+    if layout.unit_in == "next column":
+        cells["unit"] = random.choice(UNIT_SPELLINGS[unit]) if size == number else ""
+    return cells
 
 
 def _write_volume(size_ml: int, layout: ListLayout) -> str:
@@ -161,6 +175,8 @@ def _write_volume(size_ml: int, layout: ListLayout) -> str:
 
 def _write_prices(stock: Stock, layout: ListLayout) -> dict[str, Cell]:
     bottle, case = stock.bottle_price, stock.bottle_price * stock.count
+    if layout.has_past_price and layout.names_prices_by_year:
+        return {"this year": bottle, "last year": bottle * Decimal("0.8")}
     if layout.has_past_price:
         return {"terse price": bottle, "past price": bottle * Decimal("0.8")}
     if layout.prices is Prices.BOTTLE:
@@ -177,6 +193,8 @@ def _list_answers(layout: ListLayout) -> dict[str, str]:
     kinds = {
         "terse price": "bottle_price",
         "past price": "",
+        "this year": "bottle_price",
+        "last year": "",
         "price": "price" if layout.prices in FOR_CASE else "bottle_price",
         "unknown": "size",
         "count": "pack",
