@@ -15,17 +15,18 @@ from decimal import Decimal
 
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
-from pricing.following.product_pages.conditions import has_condition
+from pricing.following.product_pages.conditions import MAX_REDUCTION, has_condition
 from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, ProductArea
 from pricing.following.product_pages.reductions import PERCENTAGE
 from pricing.following.product_pages.shown import AmountKind, ShownPrice
 from pricing.following.shops.woocommerce.price_html import list_prices, list_struck, read_area
 from pricing.money import CENT
 from pricing.money.amount_text import NUMBER, amount_of
-from pricing.money.tax_rates import differ_by_tax_rate, may_differ_by_tax, round_to_cent
+from pricing.money.tax_rates import TAX_RATES, differ_by_tax_rate, may_differ_by_tax, round_to_cent
 from pricing.names.bottle_sizes import UnclearSizeError
 
-ROUNDING = Decimal("0.005")  # of a price. Shops round to five cents or to whole crowns, and no discount is that small
+MIN_DISCOUNT = Decimal("0.005")  # of a price. A smaller difference comes from rounding
+ROUNDING_STEPS = (Decimal(1), Decimal("0.05"), CENT)  # to which shops round the prices that they display
 # The shop's words after each of its prices, such as “ex VAT (£48.00 inc VAT)”.
 _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.DOTALL)
 _RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
@@ -37,7 +38,7 @@ def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_ht
     if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
         return None
     price = _find_only_price(area, currency)
-    if price and price < round_to_cent(own):
+    if price and own / MAX_REDUCTION < price < round_to_cent(own):  # a lower one is rather for a bottle of a case
         return price
     return None
 
@@ -49,13 +50,26 @@ def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_h
     if not (struck and prices):
         return None
     current = prices[0].amount
+    if entered < regular and _are_displayed_alike([(regular, struck[0]), (entered, current)]):
+        return None  # WooCommerce's own sale
 
     # The struck amount is the regular price, or the entered one. Or it is a recommended price beside the shop's own.
     readings = [(regular, struck[0]), (entered, struck[0]), (entered, current)]
     if _RECOMMENDED.search(price_html):
         readings.reverse()
     own = round_to_cent(entered * _choose_tax_factor(readings))
-    return own if own - current > max(CENT, own * ROUNDING) else None
+    return own if own - current > max(CENT, own * MIN_DISCOUNT) else None
+
+
+def _are_displayed_alike(pairs: list[tuple[Decimal, Decimal]]) -> bool:
+    """Returns whether one rate of VAT, or none, and a shop's rounding turn each entered amount into the displayed."""
+    steps = (step for step in ROUNDING_STEPS if all(displayed % step == 0 for _, displayed in pairs))
+    tolerance = next(steps, CENT) / 2
+    for rate in (0, *TAX_RATES):
+        factor = 1 + Decimal(rate) / 100
+        if all(abs(entered * factor - displayed) <= tolerance for entered, displayed in pairs):
+            return True
+    return False
 
 
 def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:

@@ -1,7 +1,8 @@
 """A plugin's discount is read from `price_html`, in a list and in a webhook."""
 
 import json
-from decimal import Decimal
+from decimal import ROUND_HALF_UP, Decimal
+from random import Random
 
 import pytest
 
@@ -75,6 +76,7 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
         "From £34.00",
         "<del>£40.00</del>",
         rule("£40.00", "0.00"),
+        "<del>£40.00</del> £6.67 per bottle",
         rule("£40.00", "44.00"),
         rule("£50.00", "44.00"),
         "<del>£40.00</del> <ins>€34.00</ins>",
@@ -95,6 +97,10 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
 def test_any_other_display_leaves_the_price_of_a_list(price_html):
     row = listed(price_html, regular="5000")
     assert (row.price, row.own_price) == ("40.00", "")
+
+
+def test_a_clearance_of_seventy_per_cent_is_a_discount():
+    assert listed(rule("£40.00", "12.00")).price == "12.00"
 
 
 def test_a_discount_gets_the_vat_and_the_minimum_quantity_of_the_own_price():
@@ -141,3 +147,17 @@ def test_a_webhook_tells_the_shops_own_price_from_a_discount(regular, price_html
 def test_rounding_and_dashes_change_no_price_of_a_webhook(entered, regular, price_html, own):
     displayed = read_displayed_price(Decimal(entered), Decimal(regular), "GBP", price_html)
     assert (displayed.own, displayed.discounted) == (Decimal(own), None)
+
+
+@pytest.mark.parametrize(("tax_factor", "step"), [("1", "1"), ("1.21", "1"), ("1.25", "1"), ("1.081", "0.05")])
+def test_the_own_sale_of_a_shop_that_rounds_is_no_discount(tax_factor, step):
+    def display(entered):
+        steps = entered * Decimal(tax_factor) / Decimal(step)
+        return steps.quantize(1, ROUND_HALF_UP) * Decimal(step)
+
+    random = Random(1)
+    for _ in range(40):
+        regular = Decimal(random.randint(150, 900)) / 10
+        entered = regular - Decimal(random.randint(10, 50)) / 10
+        displayed = read_displayed_price(entered, regular, "GBP", sale(display(regular), display(entered)))
+        assert (displayed.own, displayed.discounted) == (display(entered), None), (regular, entered)
