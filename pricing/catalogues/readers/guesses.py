@@ -76,6 +76,8 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
             return ""  # the titles have the vintage, so these may be other years
         case ColumnKind.WINE_ID if cells and not any(cell.startswith("wn_") for cell in cells):
             return "" if ColumnKind.SOURCE_ID in places else ColumnKind.SOURCE_ID  # the merchant's own
+        case ColumnKind.EXPIRY:  # outside Google's feeds, it may end a sale, or be 1900-01-01 for “never”
+            return ""
         case ColumnKind.TAX if cells and not _has_terms(column, cells):
             return ""
         case ColumnKind.COLOUR if sum(map(len, cells)) > MAX_COLOUR_LENGTH * len(cells):

@@ -85,7 +85,7 @@ def test_a_price_is_for_the_right_number_and_size_of_bottles(header, row, expect
         ("Status", ("Active", "Draft"), "availability", ["", "unavailable"]),
         ("Delivery", ("Available", "Unavailable"), "availability", ["", ""]),
         ("Offer type", ("Retail", "Auction"), "availability", ["", "unavailable"]),
-        ("expiration_date", ("2030-05-18", "2030-05-17T09:00Z"), "availability", ["", "unavailable"]),
+        ("Expiration date", ("2030-05-17", "1900-01-01"), "availability", ["", ""]),
         ("is_bundle", ("no", "yes"), "availability", ["", "unavailable"]),
         ("Style", ("Vino bianco", "Vino rosso"), "category", ["Vino bianco", "Vino rosso"]),
         ("Status", ("IB", "DP"), "tax", ["excluded", "included"]),

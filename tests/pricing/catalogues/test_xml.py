@@ -80,7 +80,11 @@ def test_a_sales_price_in_xml_counts_within_its_dates():
 )
 def test_an_item_is_not_for_sale_after_its_expiration_date(expiry, availability):
     [row] = whole(RSS.format(ITEM.replace("</item>", f"<g:expiration_date>{expiry}</g:expiration_date></item>")))
-    assert row.availability == availability
+    [in_text] = whole(
+        "id\ttitle\tprice\timage_link\tavailability\texpiration_date\n"
+        f"1\tHollin Barolo 2019\t40.00 GBP\t\tin_stock\t{expiry}\n"
+    )
+    assert row.availability == in_text.availability == availability
 
 
 def test_a_product_with_two_different_prices_is_rejected():
