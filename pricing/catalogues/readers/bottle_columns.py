@@ -18,7 +18,7 @@ from pricing.catalogues.readers.packs import (
     try_read_packing,
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_cells import SizeCells, complete_title, split_count
+from pricing.catalogues.readers.size_cells import SizeCells, complete_title, spell_magnum, split_count
 from pricing.names.bottle_sizes import BOTTLE_OR_CASE, COUNT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
@@ -69,7 +69,7 @@ class BottleColumns:
     def read(self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str) -> tuple[str, Bottles]:
         """Returns the row's title, with a unit after its size, and its bottles."""
         if self._sizes.has_unusual_unit(cells.size):
-            cells = _keep_size_of_title(cells, title)
+            cells = _keep_named_size(cells, title)
         bottles = self._combine(cells, unit)
         if self._completes_titles:
             title, bottles = self._add_title(title, bottles, unit)
@@ -124,10 +124,11 @@ class BottleColumns:
         return bottles._replace(unclear=BOTTLE_OR_CASE)
 
 
-def _keep_size_of_title(cells: BottleCells, title: str) -> BottleCells:
-    """Lets a number keep its usual unit if the title has that size: “Gloria Magnum” with `1500` beside a `75`."""
-    usual, in_title = try_read_packing(cells.size), try_find_packing(title)
-    if usual and in_title and usual.size_ml == in_title.size_ml:
+def _keep_named_size(cells: BottleCells, title: str) -> BottleCells:
+    """Lets a number keep its usual unit if the title or heading has that size: “Gloria Magnum” with `1500`."""
+    usual = try_read_packing(cells.size)
+    named = try_find_packing(spell_magnum(title)) or try_read_packing(cells.section_size)
+    if usual and named and usual.size_ml == named.size_ml:
         return cells._replace(size=f"{usual.size_ml} ml")
     return cells
 

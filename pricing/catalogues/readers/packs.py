@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 
-_BOTTLES = re.compile(r"0*([0-9]{1,3})(?:[.,]0+)?", re.ASCII)  # some programs write `6.0`
+_BOTTLES = re.compile(r"0*([0-9]{1,3})(?:[.,]0+| ?[xX×])?", re.ASCII)  # programs may write `6.0`, and people `6x`
 MAX_USUAL_PACK = 48
 UNREADABLE_COUNT = "We cannot read the number of bottles in the case."
 
@@ -25,7 +25,7 @@ class Bottles(NamedTuple):
 
 
 def read_count(cell: str) -> int | None:
-    """Returns the number in a cell that has nothing else."""
+    """Returns the number in a cell that has only a count."""
     found = _BOTTLES.fullmatch(cell)
     return int(found[1]) if found else None
 

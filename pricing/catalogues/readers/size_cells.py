@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_read_packing
 from pricing.catalogues.readers.price_units import PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_units import UNITS, ColumnUnits, find_usual_unit
+from pricing.catalogues.readers.size_units import ColumnUnits, find_usual_unit
 from pricing.names.bottle_sizes import (
     BOTTLE_ML,
     LITRE_FRACTIONS_ML,
@@ -23,14 +23,14 @@ from pricing.names.bottle_sizes import (
 )
 from pricing.names.stated_terms import split_terms
 from pricing.tables.columns import most
-from pricing.tables.headers import PER_CASE
+from pricing.tables.headers import PER_CASE, read_name
 from pricing.text import is_text
 
 INNER_PACKS = ("1", "2", "3", "4", "6", "12", "24")  # `2 x 6` are twelve bottles, in a column without sizes
 SMALLEST_BARE_SIZE = 75  # under “Pack”, a smaller number is a count
 _NUMBER = re.compile(r"[0-9]{1,5}(?:[.,][0-9]{1,4})?")
 _COUNT_AND_SIZE = re.compile(r"0*([1-9][0-9]{0,2})\s*[x×*/]\s*(.+)", re.IGNORECASE)
-_MILLILITRES = re.compile(r"([0-9]{3,5}) ?ml", re.IGNORECASE)
+_WITH_UNIT = re.compile(rf"{_NUMBER.pattern} ?([mc]l)", re.IGNORECASE)
 _SHORT_MAGNUM = re.compile(r"\bmags?\b\.?", re.IGNORECASE)
 _AFTER_TIMES = "37[.,]5|50|75|150|187|300|375|500|600|750|1500|3000|6000"
 _AFTER_SLASH = "37[.,]5|75|150|375|750|1500"  # fewer, since “12/500” may be the twelfth bottle of an edition
@@ -53,7 +53,10 @@ class SizeCells:
 
     def __init__(self, unit: str, cells: Sequence[str]) -> None:
         self._unit = unit
-        self._units = ColumnUnits(filter(None, (_find_telling_number(_without_count(cell)) for cell in cells)))
+        sizes = [_without_count(cell) for cell in cells]
+        numbers = [number for size in sizes if (number := _find_bare_number(size))]
+        written_units = [found[1].lower() for size in sizes if (found := _WITH_UNIT.fullmatch(size))]
+        self._units = ColumnUnits(numbers, written_units)
         bare = [] if unit else filter(_NUMBER.fullmatch, set(cells))
         self._unusual = {number for number in bare if self._units.find(number) != find_usual_unit(number)}
         self._has_sizes = any(map(_has_size, set(cells)))
@@ -68,7 +71,7 @@ class SizeCells:
             return self._read_one_size(pair.size)._replace(pack=pair.pack)
         if _NUMBER.fullmatch(cell):
             return self._read_one_size(cell)
-        return Bottles(_spell_magnum(cell))
+        return Bottles(spell_magnum(cell))
 
     def read_pack(self, cell: str) -> Bottles:
         """Reads a cell of a column for the bottles in a case. It has a size only if the cell may state one."""
@@ -83,7 +86,7 @@ class SizeCells:
         if _NUMBER.fullmatch(cell) and (count is None or count >= SMALLEST_BARE_SIZE) and try_read_packing(cell):
             return self.read_size(cell)._replace(pack="1")
 
-        cell = _spell_magnum(cell)
+        cell = spell_magnum(cell)
         bottles = read_pack(cell)
         may_be_unknown_size = self._has_sizes and bottles.unclear and is_text(cell) and not read_unit_cell(cell).per
         return bottles._replace(size=cell) if names_size(cell) or may_be_unknown_size else bottles
@@ -92,7 +95,7 @@ class SizeCells:
         """Adds the column's unit to a bare number, unless the number has that unit anyway."""
         number = _find_bare_number(text)
         if not number:
-            return Bottles(_spell_magnum(text))
+            return Bottles(spell_magnum(text))
         unit = self._unit or self._units.find(number)
         if not unit:
             return Bottles(text, unclear=UNIT_MISSING)
@@ -110,12 +113,18 @@ def split_count(cell: str) -> CountAndSize | None:
 
 
 def are_units(cells: Sequence[str]) -> bool:
-    """Returns whether a column has only the units of sizes, such as `cl` and `ml`."""
-    return bool(cells) and all(cell.lower() in UNITS for cell in cells)
+    """Returns whether a column has the units of sizes, such as `cl` and `Ltr`."""
+    return most(cells, _read_unit)
 
 
-def add_unit(size: str, unit: str) -> str:
+def _read_unit(cell: str) -> str:
+    name = read_name(cell)
+    return "" if name.bare else name.unit
+
+
+def add_unit(size: str, unit_cell: str) -> str:
     """Adds the unit to a bare number, unless no bottle has that size."""
+    unit = _read_unit(unit_cell)
     with_unit = f"{size} {unit}"
     return with_unit if unit and _NUMBER.fullmatch(size) and try_read_packing(with_unit) else size
 
@@ -158,12 +167,6 @@ def _is_case_word(text: str) -> bool:
     return read_unit_cell(text) == PriceUnit(PER_CASE)
 
 
-def _find_telling_number(text: str) -> str:
-    """Returns a number that shows how its column is written. Beside “750 ml”, a bare 500 is no 5 litres."""
-    in_millilitres = _MILLILITRES.fullmatch(text)
-    return in_millilitres[1] if in_millilitres else _find_bare_number(text)
-
-
 def _find_bare_number(text: str) -> str:
     """Returns the number in “75”, “75 OWC” or “75 in bond”, or ""."""
     number = _NUMBER.match(text)
@@ -175,5 +178,5 @@ def _find_bare_number(text: str) -> str:
     return number[0]
 
 
-def _spell_magnum(text: str) -> str:
+def spell_magnum(text: str) -> str:
     return _SHORT_MAGNUM.sub("magnum", text)

@@ -12,25 +12,32 @@ STRAY_SHARE = 0.1  # a unit with fewer of a column's numbers is a slip, rather t
 
 
 class ColumnUnits:
-    """The units that a column's numbers prove: `75` can only be centilitres, but `500` and `6` prove nothing."""
+    """The units that a column's numbers prove: `75` can only be centilitres, but `500` and `6` prove nothing.
 
-    def __init__(self, numbers: Iterable[str]) -> None:
-        self._proofs: Counter[str] = Counter()
+    `written` has the units of its other cells. They can cast doubt on a proof, but prove nothing of a bare number.
+    """
+
+    def __init__(self, numbers: Iterable[str], written: Iterable[str]) -> None:
+        proofs: Counter[str] = Counter()
         for number, count in Counter(numbers).items():
             possible = _list_possible_units(number)
             if possible == [find_usual_unit(number)]:
-                self._proofs[possible[0]] += count
+                proofs[possible[0]] += count
+        self._proven = set(proofs)
+        self._cell_counts = proofs + Counter(written)
 
     def find(self, number: str) -> str:
         """Returns the unit of one of the column's numbers, or "" if it is unclear."""
-        proven = [unit for unit in _list_possible_units(number) if unit in self._proofs]
         usual = find_usual_unit(number)
-        if proven == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
+        used = [unit for unit in _list_possible_units(number) if unit in self._cell_counts]
+        if self._proven.isdisjoint(used):
+            return usual
+        if used == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
             return ""
-        if len(proven) == 1:
-            return proven[0]
-        is_stray = self._proofs[usual] < STRAY_SHARE * self._proofs.total()
-        return "" if proven and is_stray else usual
+        if len(used) == 1:
+            return used[0]
+        is_stray = self._cell_counts[usual] < STRAY_SHARE * self._cell_counts.total()
+        return "" if is_stray else usual
 
 
 def find_usual_unit(number: str) -> str:

@@ -38,6 +38,8 @@ def packing_of(row):
         (("75", "6"), [750, HELD]),
         (("750ml", "70", "1500", "500"), [750, 700, 1_500, 500]),
         (("0.75", "25"), [750, HELD]),
+        (("75cl", "375ml", "50", "500"), [750, 375, 500, 500]),
+        (("75cl", "500"), [750, 500]),
     ],
 )
 def test_a_number_has_the_unit_of_its_column(cells, sizes):
@@ -45,19 +47,23 @@ def test_a_number_has_the_unit_of_its_column(cells, sizes):
     assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
 
 
-def test_a_number_keeps_the_size_that_its_name_has():
+def test_a_number_keeps_the_size_that_its_name_or_heading_has():
     rows = ["Hollin Barolo 2019;75;40", "Hollin Barolo Magnum 2019;1500;90", "Falk Tokaji 50cl 2017;500;30"]
+    rows += ["Hollin Barolo 2018 Mag;1500;90", "Magnums;;", "Marten Rioja 2018;1500;60"]
     taken = take(table("Wine;Size;Price", *rows))
-    assert [packing_of(row) for row in taken.raw] == [(1, 750), (1, 1_500), (1, 500)]
+    assert [packing_of(row) for row in taken.raw] == [(1, 750), (1, 1_500), (1, 500), (1, 1_500), (1, 1_500)]
 
 
 def test_the_next_column_may_have_the_unit_of_each_size():
-    packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;L", "300;cl")
+    packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;Ltr", "300;cl.")
     assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
     assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
 
 
-@pytest.mark.parametrize(("cells", "counts"), [(("6/cs", "12/case"), [6, 12]), (("1x6", "1x1", "1x12"), [6, 1, 12])])
+@pytest.mark.parametrize(
+    ("cells", "counts"),
+    [(("6/cs", "12/case"), [6, 12]), (("1x6", "1x1", "1x12"), [6, 1, 12]), (("6x", "12 x", "1x"), [6, 12, 1])],
+)
 def test_a_column_of_packs_may_have_only_counts(cells, counts):
     assert read("Pack;Bottle price", *cells)[0] == [(1, 750)] * len(cells)
     assert read("Pack;Case price", *cells)[0] == [(count, 750) for count in counts]
@@ -68,7 +74,10 @@ def test_a_plain_price_is_not_divided_by_a_terse_count_before_the_answer():
     assert (packings, bool(questions)) == ([HELD], True)
 
 
-@pytest.mark.parametrize("name", ["Price this year", "Price of the day"])
+@pytest.mark.parametrize(
+    "name",
+    ["Price this year", "Price of the day", "Unit price this year", "Verkaufspreis dieses Jahr", "Prezzo raccomandato"],
+)
 def test_a_price_whose_name_ends_like_a_date_is_the_price(name):
     assert [row.price for row in take(table(f"Wine;{name}", "Hollin Barolo 2019;40")).raw] == ["40"]
 
