@@ -113,8 +113,9 @@ def split_count(cell: str) -> CountAndSize | None:
 
 
 def are_units(cells: Sequence[str]) -> bool:
-    """Returns whether a column has the units of sizes, such as `cl` and `Ltr`."""
-    return most(cells, _read_unit)
+    """Returns whether a column has several units, such as `cl` and `Ltr`. One alone may be that of a price."""
+    units = {_read_unit(cell) for cell in set(cells)} - {""}
+    return len(units) > 1 and most(cells, _read_unit)
 
 
 def _read_unit(cell: str) -> str:

@@ -14,7 +14,7 @@ STRAY_SHARE = 0.1  # a unit with fewer of a column's numbers is a slip, rather t
 class ColumnUnits:
     """The units that a column's numbers prove: `75` can only be centilitres, but `500` and `6` prove nothing.
 
-    `written` has the units of its other cells. They can cast doubt on a proof, but prove nothing of a bare number.
+    `written` has the units of its other cells. They show that a column mixes units, but change no number's unit.
     """
 
     def __init__(self, numbers: Iterable[str], written: Iterable[str]) -> None:
@@ -29,15 +29,15 @@ class ColumnUnits:
     def find(self, number: str) -> str:
         """Returns the unit of one of the column's numbers, or "" if it is unclear."""
         usual = find_usual_unit(number)
-        used = [unit for unit in _list_possible_units(number) if unit in self._cell_counts]
-        if self._proven.isdisjoint(used):
+        others = [unit for unit in _list_possible_units(number) if unit in self._proven and unit != usual]
+        if not others:
             return usual
-        if used == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
+        if usual in self._cell_counts:  # the column mixes units
+            is_stray = self._cell_counts[usual] < STRAY_SHARE * self._cell_counts.total()
+            return "" if is_stray else usual
+        if others == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
             return ""
-        if len(used) == 1:
-            return used[0]
-        is_stray = self._cell_counts[usual] < STRAY_SHARE * self._cell_counts.total()
-        return "" if is_stray else usual
+        return others[0] if len(others) == 1 else ""
 
 
 def find_usual_unit(number: str) -> str:

@@ -40,6 +40,7 @@ def packing_of(row):
         (("0.75", "25"), [750, HELD]),
         (("75cl", "375ml", "50", "500"), [750, 375, 500, 500]),
         (("75cl", "500"), [750, 500]),
+        (("75cl",) * 10 + ("375", "500"), [750] * 10 + [375, 500]),
     ],
 )
 def test_a_number_has_the_unit_of_its_column(cells, sizes):
@@ -57,6 +58,7 @@ def test_a_number_keeps_the_size_that_its_name_or_heading_has():
 def test_the_next_column_may_have_the_unit_of_each_size():
     packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;Ltr", "300;cl.")
     assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
+    assert read("Size;Grundpreiseinheit;Price", "75;Liter", "20;Liter")[0] == [(1, 750), (1, 200)]
     assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
 
 

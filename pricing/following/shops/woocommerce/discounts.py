@@ -26,7 +26,7 @@ from pricing.money.tax_rates import TAX_RATES, differ_by_tax_rate, may_differ_by
 from pricing.names.bottle_sizes import UnclearSizeError
 
 MIN_DISCOUNT = Decimal("0.005")  # of a price. A smaller difference comes from rounding
-ROUNDING_STEPS = (Decimal(1), Decimal("0.05"), CENT)  # to which shops round the prices that they display
+ROUNDING_STEPS = (Decimal(1), Decimal("0.05"))  # to which shops round the prices that they display
 # The shop's words after each of its prices, such as “ex VAT (£48.00 inc VAT)”.
 _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.DOTALL)
 _RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
@@ -63,13 +63,20 @@ def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_h
 
 def _are_displayed_alike(pairs: list[tuple[Decimal, Decimal]]) -> bool:
     """Returns whether one rate of VAT, or none, and a shop's rounding turn each entered amount into the displayed."""
-    steps = (step for step in ROUNDING_STEPS if all(displayed % step == 0 for _, displayed in pairs))
-    tolerance = next(steps, CENT) / 2
+    tolerance = _find_rounding_step([displayed for _, displayed in pairs]) / 2
     for rate in (0, *TAX_RATES):
         factor = 1 + Decimal(rate) / 100
         if all(abs(entered * factor - displayed) <= tolerance for entered, displayed in pairs):
             return True
     return False
+
+
+def _find_rounding_step(amounts: list[Decimal]) -> Decimal:
+    """Returns the largest step to which a shop may have rounded these amounts."""
+    for step in ROUNDING_STEPS:
+        if all(amount % step == 0 for amount in amounts):
+            return step
+    return CENT
 
 
 def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:

@@ -411,6 +411,8 @@ def test_the_colour_of_a_label_does_not_replace_that_of_the_wine():
         "Kaufjahr",
         "Price valid on",
         "Price year",
+        "Purchase date (year)",
+        "Wine purchase year",
     ],
 )
 def test_a_column_that_is_named_as_a_date_is_never_a_price(name):
