@@ -1,4 +1,4 @@
-"""Takes back what an edited alert has found and no longer asks for. services.py calls it with the alert locked.
+"""Adapts an edited alert's notifications and memory to what it asks for now. services.py has locked the alert.
 
 An outdated notification is neither sent nor repeated in a summary. An alert that *starts anew* also forgets what it has
 reported, so its check finds all that meets it now.
@@ -17,6 +17,8 @@ from alerts.cover.searches import list_covered
 from alerts.cover.wines import wines_of
 from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft
 from jobs.lib.database import is_locked, run
+from pricing.currencies.display_currency import latest_converter
+from pricing.money.conversion import CurrencyAmount
 
 WAITS_FOR_EMAIL = Q(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
 LOCK_TRIES = 40
@@ -60,7 +62,7 @@ def must_start_anew(before: Alert, after: Alert) -> bool:
 
 def move_memory_to_match(alert: Alert) -> None:
     """Lets a match remember the wine of an alert for one bottle, which is gaining its first further wine."""
-    notifications = Notification.objects.filter(alert=alert)
+    notifications = Notification.objects.filter(alert=alert, is_outdated=False)
     price, currency = alert.last_notified_price, alert.currency
     last_sent = notifications.filter(withdrawn=False).first()
     if price and last_sent and last_sent.facts.original:
@@ -81,6 +83,27 @@ def move_memory_to_match(alert: Alert) -> None:
     AlertMatch.objects.update_or_create(alert=alert, wine_id=alert.wine_id, defaults=memory)
     Alert.objects.filter(pk=alert.pk).update(matched_email_at=alert.last_notified_at)
     _update(notifications, is_found_wine=True)
+
+
+def take_memory_from_match(alert: Alert) -> dict[str, object]:
+    """Deletes the match of an alert that has lost its last further wine. Returns its memory as the alert's columns."""
+    _update(Notification.objects.filter(alert=alert, is_outdated=False), is_found_wine=False)
+    match = AlertMatch.objects.filter(alert=alert, wine=alert.wine_id).first()
+    AlertMatch.objects.filter(alert=alert).delete()
+    if match is None:
+        return {}
+
+    price = None
+    if match.price:
+        price = latest_converter().convert(CurrencyAmount(match.price, match.currency), alert.currency)
+    return {
+        "last_notified_price": price,
+        "last_notified_at": match.last_notified_at if match.reported_at else None,
+        "highest_price": match.highest_price,
+        "highest_currency": match.highest_currency,
+        "recheck_at": match.recheck_at,
+        "known_offer_id": match.known_offer_id,  # by which the check knows that the alert was met
+    }
 
 
 def drop_wines(before: Alert, after: Alert) -> None:

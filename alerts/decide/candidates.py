@@ -47,8 +47,7 @@ ORDER BY id
 """
 # Alert.has_matches in SQL.
 HAS_MATCHES = """(
-    kind = 'any' OR target IS NOT NULL AND (
-        keeps_matches OR wine_id IS NULL OR vintage_name <> '' OR similar_wine_ids IS NOT NULL))"""
+    kind = 'any' OR target IS NOT NULL AND (wine_id IS NULL OR vintage_name <> '' OR similar_wine_ids IS NOT NULL))"""
 # Looks up each alert and its owner's address by itself: a hundred thousand people need not be read for each chunk.
 # The columns are the fields of LockedAlert.
 LOCK = f"""

@@ -155,6 +155,6 @@ def _load_stated_prices(alerts: Sequence[LockedAlert], market: WineMarket) -> di
     alert_ids = [alert.id for alert in emailed if currencies != {alert.currency}]
     if not alert_ids:
         return {}
-    sent = Notification.objects.filter(alert__in=alert_ids, withdrawn=False)
+    sent = Notification.objects.filter(alert__in=alert_ids, withdrawn=False, is_outdated=False)
     newest = sent.order_by("alert_id", "-id").distinct("alert_id").only("alert_id", "new_price", "currency", "offer")
     return {row.alert_id: original_of(row.price, row.currency) for row in newest if row.facts.original}

@@ -132,7 +132,7 @@ def _find_undecided(alerts: Sequence[Alert]) -> set[int]:
 def _find_misled(alerts: Mapping[int, Alert], offers: AlertOffers, divided_shops: Collection[str]) -> set[int]:
     """Returns the alerts whose last notification was about a price that has left their wine or its vintages."""
     emailed_ids = [alert.pk for alert in alerts.values() if alert.last_notified_at]
-    sent = Notification.objects.filter(alert__in=emailed_ids, withdrawn=False)
+    sent = Notification.objects.filter(alert__in=emailed_ids, withdrawn=False, is_outdated=False)
     misled = set()
     for row in sent.select_related("vintage").order_by("alert_id", "-id").distinct("alert_id"):
         row.alert = alerts[row.alert_id]

@@ -102,11 +102,6 @@ class Alert(BaseMemory):
     similar_wine_ids = ArrayField(
         models.TextField(), null=True, blank=True, help_text="Other wines that its owner has ticked as the same."
     )
-    keeps_matches = models.BooleanField(
-        default=False,
-        db_default=False,
-        help_text="Whether its matches have outlasted an edit. They stay its memory, even if only one wine is left.",
-    )
     state = models.CharField(max_length=10, choices=State, default=State.PENDING)
     snoozed_until = models.DateTimeField(null=True, blank=True)
     snoozed_until_rise = models.BooleanField(default=False, db_default=False)
@@ -216,7 +211,7 @@ class Alert(BaseMemory):
     def has_matches(self) -> bool:
         """Returns whether it remembers each wine in an AlertMatch. Its own state and last email then sum them up."""
         has_several_wines = self.is_search or self.any_vintage or self.similar_wine_ids is not None
-        return self.kind == self.Kind.ANY or (self.target is not None and (has_several_wines or self.keeps_matches))
+        return self.kind == self.Kind.ANY or (self.target is not None and has_several_wines)
 
     def shopper(self, country: str) -> Shopper:
         """Returns what the alert asks of an offer, for an owner in this country."""
@@ -249,7 +244,7 @@ class SearchKey(models.Model):
 
 
 class AlertMatch(BaseMemory):
-    """What an alert remembers of one of its wines, if it reports any drop, or follows or has followed several."""
+    """What an alert remembers of one of its wines, if it follows several or reports any drop."""
 
     class State(models.TextChoices):
         ARMED = "armed"  # no offer meets the alert, or its owner does not know yet

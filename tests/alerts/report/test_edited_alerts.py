@@ -542,3 +542,17 @@ def test_an_alert_that_gains_its_first_further_wine_measures_a_drop_in_the_shops
     for price, expected in ((39, 0), (38, 1)):
         send_list({own: price})
         assert len(emails()) == expected
+
+
+def test_an_alert_that_loses_its_last_further_wine_measures_from_the_price_of_its_own():
+    other, own = list_vintages(2)
+    alert = ask(55, of=own, currency="EUR", any_vintage=True)
+    for wine, price in ((own, 40), (other, 25)):
+        send_list({wine: price})
+        assert len(emails()) == 1
+
+    edit(alert, any_vintage=False)
+    set_rates(GBP="0.95")
+    for price, expected in ((39, 0), (38, 1)):
+        send_list({own: price})
+        assert len(emails()) == expected

@@ -280,8 +280,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
         "This code does not know the column discounted_price of pricing_listing. "
-        "This code does not know the column displayed_price of pricing_listwait. "
-        "This code does not know the column keeps_matches of alerts_alert.",
+        "This code does not know the column displayed_price of pricing_listwait.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]

@@ -13,7 +13,7 @@ COUNTED    A report that only counts some wines of an alert waits, and their pri
            turned off. From then on, a message about these wines only has to be true.
 OVERTAKEN  A wine drops twice and rises again while one way waits, and another has told both drops. It is not owed.
 
-Two more cannot happen here: an edit beside a stalled worker, and restoring a search beyond the limit.
+Three more cannot happen here: a new low that returns, an edit beside a stalled worker, and a search beyond the limit.
 """
 
 from collections import Counter
