@@ -18,6 +18,7 @@ from alerts.cover.wines import wines_of
 from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft
 from jobs.lib.database import is_locked, run
 from pricing.currencies.display_currency import latest_converter
+from pricing.models import Wine
 from pricing.money.conversion import CurrencyAmount
 
 WAITS_FOR_EMAIL = Q(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
@@ -86,24 +87,36 @@ def move_memory_to_match(alert: Alert) -> None:
 
 
 def take_memory_from_match(alert: Alert) -> dict[str, object]:
-    """Deletes the match of an alert that has lost its last further wine. Returns its memory as the alert's columns."""
-    _update(Notification.objects.filter(alert=alert, is_outdated=False), is_found_wine=False)
-    match = AlertMatch.objects.filter(alert=alert, wine=alert.wine_id).first()
-    AlertMatch.objects.filter(alert=alert).delete()
-    if match is None:
-        return {}
+    """Deletes the matches of an alert that has lost its last further wine. Returns the memory for its own row."""
+    _keep_own_notifications(alert)
+    matches = AlertMatch.objects.filter(alert=alert)
+    match = matches.filter(wine=alert.wine_id).first()
+    matches.delete()
+    if match is None and alert.last_notified_at != alert.matched_email_at:
+        return {}  # the memory has never left its row (decide/first_matches.py)
 
-    price = None
-    if match.price:
-        price = latest_converter().convert(CurrencyAmount(match.price, match.currency), alert.currency)
+    match = match or AlertMatch()
+    emailed_price = None
+    if match.price and match.reported_at:
+        emailed_price = latest_converter().convert(CurrencyAmount(match.price, match.currency), alert.currency)
     return {
-        "last_notified_price": price,
-        "last_notified_at": match.last_notified_at if match.reported_at else None,
+        "last_notified_price": emailed_price,
+        "last_notified_at": match.last_notified_at if emailed_price else None,
         "highest_price": match.highest_price,
         "highest_currency": match.highest_currency,
         "recheck_at": match.recheck_at,
-        "known_offer_id": match.known_offer_id,  # by which the check knows that the alert was met
+        # It tells the check that the alert was met, which an alert for one bottle is only after an email.
+        "known_offer_id": match.known_offer_id if emailed_price else "",
     }
+
+
+def _keep_own_notifications(alert: Alert) -> None:
+    """Makes those about its wine ordinary ones, and outdates all others, also those of a vintage that is retired."""
+    own_wines = Wine.objects.filter(Q(pk=alert.wine_id) | Q(merged_into=alert.wine_id))
+    is_own = Q(vintage=None) | Q(vintage__in=own_wines)
+    current = Notification.objects.filter(alert=alert, is_outdated=False)
+    _update(current.exclude(is_own), is_outdated=True)
+    _update(current.filter(is_own), is_found_wine=False)
 
 
 def drop_wines(before: Alert, after: Alert) -> None:

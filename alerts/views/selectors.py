@@ -194,7 +194,7 @@ class LogEntry:
 
     @property
     def reason(self) -> str:
-        if self.notification and self.notification.is_found_wine:
+        if self.notification and (self.notification.is_found_wine or not self.decision):
             return self.notification.reason
         return self.decision.reason if self.decision else ""
 

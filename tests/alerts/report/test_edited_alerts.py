@@ -19,10 +19,11 @@ from alerts.deliver.channels import services as channels
 from alerts.deliver.digest import generate, surplus
 from alerts.deliver.email import handler as email_handler
 from alerts.matching import reports
-from alerts.models import Alert, Digest, Notification, ReportDraft
+from alerts.models import Alert, AlertMatch, Digest, Notification, ReportDraft
 from alerts.report import drafts
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
+from alerts.views.selectors import get_log
 from jobs.email.transport import SENT
 from jobs.models import LoggedMessage
 from jobs.queue.message_log import find_messages
@@ -544,15 +545,57 @@ def test_an_alert_that_gains_its_first_further_wine_measures_a_drop_in_the_shops
         assert len(emails()) == expected
 
 
-def test_an_alert_that_loses_its_last_further_wine_measures_from_the_price_of_its_own():
+@pytest.mark.parametrize("is_retired", [False, True])
+def test_an_alert_that_loses_its_last_further_wine_measures_from_the_price_of_its_own(is_retired):
     other, own = list_vintages(2)
     alert = ask(55, of=own, currency="EUR", any_vintage=True)
     for wine, price in ((own, 40), (other, 25)):
         send_list({wine: price})
         assert len(emails()) == 1
+    if is_retired:
+        Wine.objects.filter(pk=other.pk).update(retired_at=timezone.now())
 
     edit(alert, any_vintage=False)
     set_rates(GBP="0.95")
     for price, expected in ((39, 0), (38, 1)):
         send_list({own: price})
         assert len(emails()) == expected
+
+
+def test_a_stored_alert_whose_memory_is_still_in_its_row_keeps_it_when_it_loses_its_further_wines():
+    _, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP")
+    send_list({own: 40})
+    assert len(emails()) == 1
+    services.pause(alert=alert, now=timezone.now())
+    Alert.objects.update(vintage_name="any")
+
+    edit(alert, any_vintage=False)
+    services.resume(alert=alert, now=timezone.now())
+    assert emails() == []
+
+
+def test_an_alert_whose_own_wine_was_met_without_an_email_reports_it_when_it_loses_the_others():
+    other, own = list_vintages(2)
+    send_list({own: 45, other: 40})
+    alert = ask(50, of=own, currency="GBP", any_vintage=True)
+    emails()
+    Notification.objects.filter(vintage=None).delete()
+    AlertMatch.objects.filter(wine=own).update(price=None, last_notified_at=None, reported_at=None)
+
+    edit(alert, any_vintage=False)
+    [email] = emails()
+    assert "£45.00" in email.subject
+
+
+def test_the_history_of_an_alert_keeps_its_reasons_when_it_loses_its_further_wines():
+    other, own = list_vintages(2)
+    send_list({own: 45, other: 40})
+    alert = ask(50, of=own, currency="GBP", any_vintage=True)
+    emails()
+
+    edit(alert, any_vintage=False)
+    emails()
+    reasons = [entry.reason for entry in get_log(alert) if entry.notification]
+    assert len(reasons) == 2
+    assert all(reasons)
