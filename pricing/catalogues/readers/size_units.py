@@ -29,7 +29,8 @@ class ColumnUnits:
     def find(self, number: str) -> str:
         """Returns the unit of one of the column's numbers, or "" if it is unclear."""
         usual = find_usual_unit(number)
-        others = [unit for unit in _list_possible_units(number) if unit in self._proven and unit != usual]
+        used = [unit for unit in _list_possible_units(number) if unit in self._cell_counts]
+        others = [unit for unit in used if unit in self._proven and unit != usual]
         if not others:
             return usual
         if usual in self._cell_counts:  # the column mixes units
@@ -37,7 +38,7 @@ class ColumnUnits:
             return "" if is_stray else usual
         if others == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
             return ""
-        return others[0] if len(others) == 1 else ""
+        return used[0] if len(used) == 1 else ""
 
 
 def find_usual_unit(number: str) -> str:

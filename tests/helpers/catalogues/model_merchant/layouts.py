@@ -62,6 +62,7 @@ class ListLayout:
     has_past_price: bool
     names_prices_by_year: bool
     has_unreadable_size: bool
+    forgets_units: bool
     further_columns: tuple[str, ...]
 
     @property
@@ -95,6 +96,7 @@ def choose_layout(random: Random) -> ListLayout:
         has_past_price=prices is Prices.BOTTLE and random.random() < 0.4,
         names_prices_by_year=random.random() < 0.3,
         has_unreadable_size=sizes not in IN_TEXT and random.random() < 0.2,
+        forgets_units=sizes in (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS) and unit_in == "cell" and random.random() < 0.5,
         further_columns=tuple(name for name in FURTHER_COLUMNS if random.random() < 0.3),
     )
 

@@ -34,6 +34,11 @@ RARE_SIZES = (
     Stock("Ferrand Cornas", 2019, 6_000, 1, Decimal("815.00")),
     Stock("Château Brovane Pauillac", 2016, 15_000, 1, Decimal("2450.00")),
 )
+# Sizes that somebody has typed without a unit, one in millilitres and one in centilitres.
+WITHOUT_UNITS = {
+    "375": Stock("Château Ambrecourt Sauternes", 2011, 375, 24, Decimal("44.00")),
+    "300": Stock("Aldana Malbec", 2015, 3_000, 1, Decimal("280.00")),
+}
 # Two releases are two wines.
 RELEASES = {
     2012: Stock("Duval Champagne Brut", None, 750, 6, Decimal("72.00")),

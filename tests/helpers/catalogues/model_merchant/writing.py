@@ -47,12 +47,13 @@ Cell = str | int | Decimal
 
 
 class WrittenRow(NamedTuple):
-    """`release` tells two releases of a non-vintage wine apart."""
+    """`release` tells two releases of a non-vintage wine apart. `bare_size` stands in place of the usual size."""
 
     stock: Stock
     remark: str = ""
     release: int | None = None
     is_readable: bool = True
+    bare_size: str = ""
 
 
 @dataclass(frozen=True)
@@ -105,6 +106,8 @@ def _choose_rows(layout: ListLayout, random: Random) -> list[WrittenRow]:
         rows += [WrittenRow(each, form.format(year), release=year) for year, each in wines.RELEASES.items()]
     if layout.has_unreadable_size:
         rows.append(WrittenRow(wines.RARE_SIZES[1]._replace(vintage=2014), is_readable=False))
+    if layout.forgets_units and layout.unit == "cl":
+        rows += [WrittenRow(each, is_readable=False, bare_size=size) for size, each in wines.WITHOUT_UNITS.items()]
 
     random.shuffle(rows)
     if layout.sizes is Sizes.HEADING_ALONE:
@@ -144,7 +147,7 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
     unit = random.choice(list(UNITS_ML)) if layout.unit_in == "next column" else layout.unit
     size = number = _write_volume(size_ml, replace(layout, unit=unit))
     if not row.is_readable:
-        size = UNREADABLE_SIZE
+        size = row.bare_size or UNREADABLE_SIZE
     elif layout.has_size_names and size_ml in SIZE_NAMES:
         is_in_name = layout.sizes is Sizes.NAME_AND_COLUMN
         size = SIZE_NAMES[size_ml][0] if is_in_name else random.choice(SIZE_NAMES[size_ml])
