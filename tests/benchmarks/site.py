@@ -170,7 +170,7 @@ def trust(mail: TlsMailServer) -> dict[str, str]:
 
 def _answers(port: int, path: str) -> bool:
     try:
-        with socket.create_connection(("127.0.0.1", port), timeout=1) as connection:
+        with socket.create_connection(("127.0.0.1", port), timeout=READY_SECONDS) as connection:
             connection.sendall(f"GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n".encode())
             return connection.recv(12).startswith(b"HTTP/1.1 ")
     except OSError:

@@ -1,6 +1,7 @@
 """Runs the feed benchmarks with little data and real web servers, workers and mail server."""
 
 import os
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -66,4 +67,8 @@ def test_searches_are_measured_and_those_that_match_send_their_emails(capsys: py
 
 def test_a_broad_search_is_measured_beside_another_shops_list(capsys: pytest.CaptureFixture[str]) -> None:
     broad_search.run(3_000)
-    assert "and 2,999 more wines" in capsys.readouterr().out
+    [more_wines] = re.findall(r"and ([0-9,]+) more wines", capsys.readouterr().out)
+    left_out = 2_999 - int(more_wines.replace(",", ""))
+    # If a list reduces its wines just before the email is sent, they wait for the next one.
+    [(waiting,)] = server.execute("SELECT count(report_after) FROM alerts_notification", site.DATABASE)
+    assert 0 <= left_out <= waiting <= 2
