@@ -15,5 +15,4 @@ RETRY_BACKOFF_BASE = timedelta(seconds=env.decimal("TEST_BACKOFF", default=0.05)
 WORKER_POLL_INTERVAL = timedelta(milliseconds=500)
 WORKER_GRACE = timedelta(seconds=env.decimal("TEST_GRACE", default=60.0))
 WORKER_WATCHDOG = timedelta(seconds=env.decimal("TEST_WATCHDOG", default=60.0))
-WORKER_START_LIMIT = timedelta(seconds=20)
 supervisor.AFTER_GRACE_SECONDS = 60.0  # with a short grace, a busy machine would get its stopping worker killed
