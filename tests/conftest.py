@@ -119,6 +119,19 @@ def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(timezone, "now", lambda: now)
 
 
+@pytest.fixture
+def deep_recursion() -> Iterator[None]:
+    """Turns the garbage collector off for a test that reaches Python's recursion limit.
+
+    A collection just below that limit leaves no stack for the finalisers of what earlier tests have left. pytest then
+    has none to report their errors either, and fails the running test.
+    """
+    from jobs.lib.garbage_collection import gc_disabled
+
+    with gc_disabled():
+        yield
+
+
 @pytest.fixture(scope="session", autouse=True)
 def _quick_to_begin() -> Iterator[None]:
     """Replaces a slow password hash, and a scan of all static files for each new test client."""

@@ -93,6 +93,7 @@ def test_numbers_that_json_lacks_are_refused(number) -> None:
         dumps({"value": number})
 
 
+@pytest.mark.usefixtures("deep_recursion")
 def test_a_body_that_contains_itself_is_refused() -> None:
     body = {}
     body["again"] = [body]

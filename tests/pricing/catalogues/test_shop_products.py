@@ -102,6 +102,7 @@ def test_woocommerce_says_what_can_be_bought(fields: dict[str, Any], availabilit
     assert row.availability == availability
 
 
+@pytest.mark.usefixtures("deep_recursion")
 @pytest.mark.parametrize("line", ["{", '"text"', "[" * 100_000, "7"])
 @pytest.mark.parametrize("file_format", ["shopify-json", "woocommerce-json"])
 def test_a_line_that_is_no_product_ends_the_file_with_its_reason(line: str, file_format: str) -> None:

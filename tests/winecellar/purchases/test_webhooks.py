@@ -144,6 +144,7 @@ NO_REPORTS = [
 ]
 
 
+@pytest.mark.usefixtures("deep_recursion")
 def test_a_signed_body_that_is_no_report_is_a_400(provider: PaymentServer) -> None:
     for body in NO_REPORTS:
         at = int(time.time())
