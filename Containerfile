@@ -1,6 +1,8 @@
 # The whole site in one container: docs/hosting/container.md. deploy/compose.yaml adds Postgres and a TLS proxy.
 FROM debian:bookworm-slim
+# The base image gets Debian's fixes only every few weeks.
 RUN apt-get update \
+    && apt-get upgrade --yes \
     && apt-get install --yes --no-install-recommends postgresql-client python3-venv \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --create-home --home-dir /var/lib/winecellar winecellar

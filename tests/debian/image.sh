@@ -9,6 +9,11 @@ build() {
   [ -e "$BASE" ] || tests/debian/base.sh "$BASE"
   base=$(b from scratch)
   b add --quiet "$base" "$BASE" / >/dev/null
+  # Like Debian's own image, the base has the source of security fixes, but not the latest of them.
+  apt-get indextargets --format 'deb $(SITE) $(RELEASE) main' 'Created-By: Packages' 'Component: main' \
+    'Label: Debian-Security' | sort -u > "$FOLDER/security.list"
+  [ -s "$FOLDER/security.list" ] || { echo "this machine's apt has no source of Debian's security fixes"; exit 1; }
+  b add --quiet "$base" "$FOLDER/security.list" /etc/apt/sources.list.d/ >/dev/null
   b commit --quiet "$base" "$(sed -n 's/^FROM //p' Containerfile)" >/dev/null
   b rm "$base" >/dev/null
   # pip's settings are those of this machine, which may know another way to the packages.
@@ -19,6 +24,15 @@ build() {
   b build --isolation chroot --pull-never --format docker --tag winecellar --file Containerfile \
     --volume "$FOLDER/wheels:/wheels:ro" --volume "$FOLDER/pip.conf:/etc/pip.conf:ro" .
   (cd "$FOLDER" && apt-get download -qq caddy && dpkg --extract caddy_*.deb caddy)
+}
+
+check_fixes() {
+  container=$(b from --pull-never winecellar)
+  upgrade=$(b run --isolation chroot --user root "$container" -- \
+    sh -ec 'apt-get update -qq --error-on=any; apt-get --simulate upgrade')
+  b rm "$container" >/dev/null
+  ! grep '^Inst ' <<< "$upgrade" || { echo "lacks these fixes"; exit 1; }
+  echo "has Debian's latest fixes"
 }
 
 b() { buildah --storage-driver vfs --root "$FOLDER/storage" --runroot "$FOLDER/run" "$@"; }
@@ -89,5 +103,6 @@ FOLDER=$(mktemp -d)
 chmod 755 "$FOLDER"
 trap 'rm -rf "$FOLDER"' EXIT
 build
+check_fixes
 # Namespaces of its own: no other host can be reached, and everything that still runs ends with it.
 unshare --net --pid --fork --kill-child --mount-proc "$0" check
