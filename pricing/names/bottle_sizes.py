@@ -131,6 +131,13 @@ def begins_with_unit(text: str) -> bool:
     return bool(re.match(rf"\s*{_ANY_UNIT}{_UNIT_END}", fold(text)))
 
 
+@lru_cache(maxsize=500)
+def find_written_unit(text: str) -> str:
+    """Returns the metric unit of the first volume in a text, or "": `cl` for “Bottle (75 centilitres)”."""
+    measure = _ONE_MEASURE.search(fold(text[:MAX_TEXT_LENGTH]))
+    return next((unit for unit in UNITS_ML if measure and measure[unit]), "")
+
+
 def names_one_bottle(text: str) -> bool:
     """Returns whether a text about the size says that it is one bottle, and not only how large a bottle is."""
     return bool(re.match(rf"\s*(?:1\s*x|(?:1\s*)?{_BOTTLE}\s*$)", fold(text).replace("×", "x")))

@@ -6,7 +6,8 @@ Names of products and variants have no column that shows their unit, so names/bo
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_read_packing
@@ -17,12 +18,13 @@ from pricing.names.bottle_sizes import (
     LITRE_FRACTIONS_ML,
     UNIT_MISSING,
     begins_with_unit,
+    find_written_unit,
     names_size,
     remove_original_case,
     states_weight,
 )
 from pricing.names.stated_terms import split_terms
-from pricing.tables.columns import most
+from pricing.tables.columns import FITTING_SHARE, most
 from pricing.tables.headers import PER_CASE, read_name
 from pricing.text import is_text
 
@@ -30,7 +32,6 @@ INNER_PACKS = ("1", "2", "3", "4", "6", "12", "24")  # `2 x 6` are twelve bottle
 SMALLEST_BARE_SIZE = 75  # under “Pack”, a smaller number is a count
 _NUMBER = re.compile(r"[0-9]{1,5}(?:[.,][0-9]{1,4})?")
 _COUNT_AND_SIZE = re.compile(r"0*([1-9][0-9]{0,2})\s*[x×*/]\s*(.+)", re.IGNORECASE)
-_WITH_UNIT = re.compile(rf"{_NUMBER.pattern} ?([mc]l)", re.IGNORECASE)
 _SHORT_MAGNUM = re.compile(r"\bmags?\b\.?", re.IGNORECASE)
 _AFTER_TIMES = "37[.,]5|50|75|150|187|300|375|500|600|750|1500|3000|6000"
 _AFTER_SLASH = "37[.,]5|75|150|375|750|1500"  # fewer, since “12/500” may be the twelfth bottle of an edition
@@ -55,7 +56,7 @@ class SizeCells:
         self._unit = unit
         sizes = [_without_count(cell) for cell in cells]
         numbers = [number for size in sizes if (number := _find_bare_number(size))]
-        written_units = [found[1].lower() for size in sizes if (found := _WITH_UNIT.fullmatch(size))]
+        written_units = [written for size in sizes if (written := find_written_unit(size))]
         self._units = ColumnUnits(numbers, written_units)
         bare = [] if unit else filter(_NUMBER.fullmatch, set(cells))
         self._unusual = {number for number in bare if self._units.find(number) != find_usual_unit(number)}
@@ -113,9 +114,21 @@ def split_count(cell: str) -> CountAndSize | None:
 
 
 def are_units(cells: Sequence[str]) -> bool:
-    """Returns whether a column has several units, such as `cl` and `Ltr`. One alone may be that of a price."""
-    units = {_read_unit(cell) for cell in set(cells)} - {""}
-    return len(units) > 1 and most(cells, _read_unit)
+    """Returns whether a column has units of volume, such as `cl` and `Ltr`."""
+    return most(cells, _read_unit)
+
+
+def units_fit_sizes(sizes_and_units: Iterable[tuple[str, str]]) -> bool:
+    """Returns whether nearly all numbers are a bottle's size in the unit beside them.
+
+    Otherwise the units mean something else: `Liter` beside `75` belongs to a price, and `CL` beside `750` is Chile.
+    """
+    fitting = total = 0
+    for (size, unit_cell), count in Counter(sizes_and_units).items():
+        if _NUMBER.fullmatch(size) and _read_unit(unit_cell):
+            total += count
+            fitting += count if add_unit(size, unit_cell) != size else 0
+    return fitting >= FITTING_SHARE * total
 
 
 def _read_unit(cell: str) -> str:

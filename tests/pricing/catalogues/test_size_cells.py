@@ -44,11 +44,18 @@ def packing_of(row):
         (("75cl", "150cl", "375", "300"), [750, 1_500, 375, HELD]),
         (("750ml", "750ml", "75", "300"), [750, 750, 750, HELD]),
         (("75cl", "150", "300"), [750, 1_500, 3_000]),
+        (("75cl", "1.5L", "75", "5"), [750, 1_500, 750, HELD]),
     ],
 )
 def test_a_number_has_the_unit_of_its_column(cells, sizes):
     packings, questions = read("Size;Price", *cells)
     assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
+
+
+@pytest.mark.parametrize("form", ["{}{}.", "{} {} bottle", "Bottle ({}{})", "1 x {}{} OWC"])
+def test_a_written_unit_counts_however_its_cell_is_worded(form):
+    assert read("Size;Bottle price", form.format(75, "cl"), "375", "300")[0] == [(1, 750), (1, 375), HELD]
+    assert read("Size;Bottle price", form.format(750, "ml"), "75", "1500")[0] == [(1, 750), (1, 750), (1, 1_500)]
 
 
 def test_a_number_keeps_the_size_that_its_name_or_heading_has():
@@ -61,8 +68,15 @@ def test_a_number_keeps_the_size_that_its_name_or_heading_has():
 def test_the_next_column_may_have_the_unit_of_each_size():
     packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;Ltr", "300;cl.")
     assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
+    assert read("Size;Unit;Price", "75;", "500;ml", "500;")[0] == [(1, 750), (1, 500), (1, 5_000)]
+    assert read("Size;Unit;Price", "0.75;", "20;cl")[0] == [(1, 750), (1, 200)]
+
+
+def test_units_that_do_not_fit_the_sizes_before_them_mean_something_else():
     assert read("Size;Grundpreiseinheit;Price", "75;Liter", "20;Liter")[0] == [(1, 750), (1, 200)]
+    assert read("Size;Grundpreiseinheit;Price", "75;ml", "20;Liter")[0] == [(1, 750), (1, 200)]
     assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
+    assert read("Size;Origin;Price", "750;CL", "1500;CL")[0] == [(1, 750), (1, 1_500)]
 
 
 @pytest.mark.parametrize(

@@ -31,6 +31,7 @@ class Prices(Enum):
 
 
 WITHOUT_CASES = (Sizes.SIZE_ALONE, Sizes.HEADING_ALONE)
+IN_OWN_COLUMN = (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS)
 IN_TEXT = (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN, Sizes.BOTH_IN_NAME)
 IN_ONE_CELL = (Sizes.BOTH_UNDER_SIZE, Sizes.BOTH_UNDER_PACK, Sizes.BOTH_UNDER_UNKNOWN_NAME, Sizes.BOTH_IN_NAME)
 PLAIN = (Prices.PLAIN_FOR_BOTTLE, Prices.PLAIN_FOR_CASE)
@@ -43,6 +44,7 @@ class ListLayout:
     """`unit` is ml, cl or l. `unit_in` is the cell, the header, the next column or nowhere.
 
     `times` stands between count and size, and `after_count` follows a count in a column of its own.
+    With `names_only_other_units`, the next column is empty for the sizes that are in `unit`.
     """
 
     language: str
@@ -63,6 +65,8 @@ class ListLayout:
     names_prices_by_year: bool
     has_unreadable_size: bool
     forgets_units: bool
+    has_point_after_unit: bool
+    names_only_other_units: bool
     further_columns: tuple[str, ...]
 
     @property
@@ -96,7 +100,9 @@ def choose_layout(random: Random) -> ListLayout:
         has_past_price=prices is Prices.BOTTLE and random.random() < 0.4,
         names_prices_by_year=random.random() < 0.3,
         has_unreadable_size=sizes not in IN_TEXT and random.random() < 0.2,
-        forgets_units=sizes in (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS) and unit_in == "cell" and random.random() < 0.5,
+        forgets_units=sizes in IN_OWN_COLUMN and unit_in == "cell" and random.random() < 0.5,
+        has_point_after_unit=sizes in IN_OWN_COLUMN and unit_in == "cell" and random.random() < 0.5,
+        names_only_other_units=unit_in == "next column" and random.random() < 0.5,
         further_columns=tuple(name for name in FURTHER_COLUMNS if random.random() < 0.3),
     )
 
@@ -104,7 +110,7 @@ def choose_layout(random: Random) -> ListLayout:
 def _choose_place_of_unit(sizes: Sizes, random: Random) -> str:
     if sizes in (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN):
         return "cell"
-    if sizes in (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS):
+    if sizes in IN_OWN_COLUMN:
         return random.choice(("cell", "header", "next column", "nowhere", "nowhere"))
     if sizes is Sizes.BOTH_UNDER_SIZE:
         return random.choice(("cell", "header", "nowhere", "nowhere"))

@@ -34,10 +34,17 @@ RARE_SIZES = (
     Stock("Ferrand Cornas", 2019, 6_000, 1, Decimal("815.00")),
     Stock("Château Brovane Pauillac", 2016, 15_000, 1, Decimal("2450.00")),
 )
-# Sizes that somebody has typed without a unit, one in millilitres and one in centilitres.
+# By the unit of a column: sizes that somebody has typed without a unit, one in millilitres and one in centilitres.
 WITHOUT_UNITS = {
-    "375": Stock("Château Ambrecourt Sauternes", 2011, 375, 24, Decimal("44.00")),
-    "300": Stock("Aldana Malbec", 2015, 3_000, 1, Decimal("280.00")),
+    "cl": {
+        "375": Stock("Château Ambrecourt Sauternes", 2011, 375, 24, Decimal("44.00")),
+        "300": Stock("Aldana Malbec", 2015, 3_000, 1, Decimal("280.00")),
+    },
+    "ml": {
+        "1500": Stock("Marten Rioja Reserva", 2015, 1_500, 3, Decimal("46.00")),
+        "75": Stock("Aldana Malbec", 2015, 750, 6, Decimal("58.00")),
+    },
+    "l": {},
 }
 # Two releases are two wines.
 RELEASES = {

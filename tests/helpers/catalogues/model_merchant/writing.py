@@ -106,8 +106,9 @@ def _choose_rows(layout: ListLayout, random: Random) -> list[WrittenRow]:
         rows += [WrittenRow(each, form.format(year), release=year) for year, each in wines.RELEASES.items()]
     if layout.has_unreadable_size:
         rows.append(WrittenRow(wines.RARE_SIZES[1]._replace(vintage=2014), is_readable=False))
-    if layout.forgets_units and layout.unit == "cl":
-        rows += [WrittenRow(each, is_readable=False, bare_size=size) for size, each in wines.WITHOUT_UNITS.items()]
+    if layout.forgets_units:
+        without_units = wines.WITHOUT_UNITS[layout.unit]
+        rows += [WrittenRow(each, is_readable=False, bare_size=size) for size, each in without_units.items()]
 
     random.shuffle(rows)
     if layout.sizes is Sizes.HEADING_ALONE:
@@ -144,7 +145,7 @@ def _write_row(row: WrittenRow, number: int, layout: ListLayout, random: Random)
 
 def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[str, Cell]:
     size_ml, count = row.stock.size_ml, row.stock.count
-    unit = random.choice(list(UNITS_ML)) if layout.unit_in == "next column" else layout.unit
+    unit = _choose_unit(size_ml, layout, random)
     size = number = _write_volume(size_ml, replace(layout, unit=unit))
     if not row.is_readable:
         size = row.bare_size or UNREADABLE_SIZE
@@ -167,13 +168,21 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
     }
     cells = by_place[layout.sizes]
     if layout.unit_in == "next column":
-        cells["unit"] = random.choice(UNIT_SPELLINGS[unit]) if size == number else ""
+        is_implied = layout.names_only_other_units and unit == layout.unit
+        cells["unit"] = random.choice(UNIT_SPELLINGS[unit]) if size == number and not is_implied else ""
     return cells
+
+
+def _choose_unit(size_ml: int, layout: ListLayout, random: Random) -> str:
+    if layout.names_only_other_units:
+        return "ml" if size_ml in (500, 1_500) else layout.unit
+    return random.choice(list(UNITS_ML)) if layout.unit_in == "next column" else layout.unit
 
 
 def _write_volume(size_ml: int, layout: ListLayout) -> str:
     number = f"{Decimal(size_ml) / UNITS_ML[layout.unit]:f}".replace(".", layout.decimal_sign)
-    return number + layout.unit if layout.unit_in == "cell" else number
+    unit = f"{layout.unit}." if layout.has_point_after_unit else layout.unit
+    return number + unit if layout.unit_in == "cell" else number
 
 
 def _write_prices(stock: Stock, layout: ListLayout) -> dict[str, Cell]:
