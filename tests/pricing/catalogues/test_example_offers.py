@@ -188,4 +188,4 @@ def test_the_merchants_own_tax_setting_chooses_the_gross_price(shop):
     Merchant.objects.update(tax="included")
     file = taken(shop, csv("Marten Rioja,2018,25,30", head="Wine,Vintage,Unit Price,Unit Price Incl. VAT"))
     assert AnyOffer.objects.get().price_usd == 30
-    assert "merchant_tax" not in file.settings["file"]  # the previous release would pass it twice
+    assert "merchant_tax" not in file.settings["file"]  # row_source.py passes it separately
