@@ -18,7 +18,7 @@ from pricing.catalogues.readers.packs import (
     try_read_packing,
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_cells import SizeCells, complete_title, spell_magnum, split_count
+from pricing.catalogues.readers.size_cells import SizeCells, complete_title, is_usual_unit, spell_magnum, split_count
 from pricing.names.bottle_sizes import BOTTLE_OR_CASE, COUNT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
@@ -66,10 +66,12 @@ class BottleColumns:
         self._is_answered, self._completes_titles = is_answered, completes_titles
         self._combine = lru_cache(CACHED_COMBINATIONS)(self._combine_cells)
 
-    def read(self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str) -> tuple[str, Bottles]:
-        """Returns the row's title, with a unit after its size, and its bottles."""
+    def read(
+        self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str, after_size: str
+    ) -> tuple[str, Bottles]:
+        """Returns the row's title, with a unit after its size, and its bottles. `after_size` is the next cell."""
         if self._sizes.has_unusual_unit(cells.size):
-            cells = _keep_named_size(cells, title)
+            cells = _keep_confirmed_size(cells, title, after_size)
         bottles = self._combine(cells, unit)
         if self._completes_titles:
             title, bottles = self._add_title(title, bottles, unit)
@@ -124,11 +126,13 @@ class BottleColumns:
         return bottles._replace(unclear=BOTTLE_OR_CASE)
 
 
-def _keep_named_size(cells: BottleCells, title: str) -> BottleCells:
-    """Lets a number keep its usual unit if the title or heading has that size: “Gloria Magnum” with `1500`."""
+def _keep_confirmed_size(cells: BottleCells, title: str, after_size: str) -> BottleCells:
+    """Lets a number keep its usual unit if the title, heading or next cell agrees: `1500` with “Magnum” or `ml`."""
     usual = try_read_packing(cells.size)
+    if usual is None:
+        return cells
     named = try_find_packing(spell_magnum(title)) or try_read_packing(cells.section_size)
-    if usual and named and usual.size_ml == named.size_ml:
+    if (named and named.size_ml == usual.size_ml) or is_usual_unit(cells.size, after_size):
         return cells._replace(size=f"{usual.size_ml} ml")
     return cells
 

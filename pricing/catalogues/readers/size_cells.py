@@ -6,8 +6,7 @@ Names of products and variants have no column that shows their unit, so names/bo
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_read_packing
@@ -24,7 +23,7 @@ from pricing.names.bottle_sizes import (
     states_weight,
 )
 from pricing.names.stated_terms import split_terms
-from pricing.tables.columns import FITTING_SHARE, most
+from pricing.tables.columns import most
 from pricing.tables.headers import PER_CASE, read_name
 from pricing.text import is_text
 
@@ -114,26 +113,20 @@ def split_count(cell: str) -> CountAndSize | None:
 
 
 def are_units(cells: Sequence[str]) -> bool:
-    """Returns whether a column has units of volume, such as `cl` and `Ltr`."""
-    return most(cells, _read_unit)
-
-
-def units_fit_sizes(sizes_and_units: Iterable[tuple[str, str]]) -> bool:
-    """Returns whether nearly all numbers are a bottle's size in the unit beside them.
-
-    Otherwise the units mean something else: `Liter` beside `75` belongs to a price, and `CL` beside `750` is Chile.
-    """
-    fitting = total = 0
-    for (size, unit_cell), count in Counter(sizes_and_units).items():
-        if _NUMBER.fullmatch(size) and _read_unit(unit_cell):
-            total += count
-            fitting += count if add_unit(size, unit_cell) != size else 0
-    return fitting >= FITTING_SHARE * total
+    """Returns whether a column has several units, such as `cl` and `Ltr`. One alone may be that of a price."""
+    units = {_read_unit(cell) for cell in set(cells)} - {""}
+    return len(units) > 1 and most(cells, _read_unit)
 
 
 def _read_unit(cell: str) -> str:
     name = read_name(cell)
     return "" if name.bare else name.unit
+
+
+def is_usual_unit(number: str, unit_cell: str) -> bool:
+    """Returns whether a cell has the unit that the number has alone, such as `ml` for `500`."""
+    unit = _read_unit(unit_cell)
+    return bool(unit) and unit == find_usual_unit(number)
 
 
 def add_unit(size: str, unit_cell: str) -> str:

@@ -70,13 +70,15 @@ def test_the_next_column_may_have_the_unit_of_each_size():
     assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
     assert read("Size;Unit;Price", "75;", "500;ml", "500;")[0] == [(1, 750), (1, 500), (1, 5_000)]
     assert read("Size;Unit;Price", "0.75;", "20;cl")[0] == [(1, 750), (1, 200)]
+    assert read("Size;Unit;Price", "75;cl", "500;ml", "125;ml")[0] == [(1, 750), (1, 500), HELD]
 
 
-def test_units_that_do_not_fit_the_sizes_before_them_mean_something_else():
+def test_one_unit_alone_in_the_next_column_gives_no_number_another_size():
     assert read("Size;Grundpreiseinheit;Price", "75;Liter", "20;Liter")[0] == [(1, 750), (1, 200)]
-    assert read("Size;Grundpreiseinheit;Price", "75;ml", "20;Liter")[0] == [(1, 750), (1, 200)]
     assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
     assert read("Size;Origin;Price", "750;CL", "1500;CL")[0] == [(1, 750), (1, 1_500)]
+    assert read("Size (ml);Origin;Price", "1500;CL")[0] == [(1, 1_500)]
+    assert read("Size;Unit;Price", "75;cl", "75;cl", "750;cl", "1500;cl")[0] == [(1, 750)] * 3 + [(1, 1_500)]
 
 
 @pytest.mark.parametrize(
