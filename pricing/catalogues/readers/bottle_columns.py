@@ -18,7 +18,7 @@ from pricing.catalogues.readers.packs import (
     try_read_packing,
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_cells import SizeCells, complete_title, is_usual_unit, spell_magnum, split_count
+from pricing.catalogues.readers.size_cells import SizeCells, complete_title, names_usual_unit, spell_magnum, split_count
 from pricing.names.bottle_sizes import BOTTLE_OR_CASE, COUNT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
@@ -132,7 +132,7 @@ def _keep_confirmed_size(cells: BottleCells, title: str, after_size: str) -> Bot
     if usual is None:
         return cells
     named = try_find_packing(spell_magnum(title)) or try_read_packing(cells.section_size)
-    if (named and named.size_ml == usual.size_ml) or is_usual_unit(cells.size, after_size):
+    if (named and named.size_ml == usual.size_ml) or names_usual_unit(after_size, cells.size):
         return cells._replace(size=f"{usual.size_ml} ml")
     return cells
 

@@ -123,9 +123,9 @@ def _read_unit(cell: str) -> str:
     return "" if name.bare else name.unit
 
 
-def is_usual_unit(number: str, unit_cell: str) -> bool:
+def names_usual_unit(cell: str, number: str) -> bool:
     """Returns whether a cell has the unit that the number has alone, such as `ml` for `500`."""
-    unit = _read_unit(unit_cell)
+    unit = _read_unit(cell)
     return bool(unit) and unit == find_usual_unit(number)
 
 

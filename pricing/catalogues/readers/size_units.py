@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from pricing.catalogues.readers.packs import try_read_packing
 
 UNITS = ("ml", "cl", "l")
-STRAY_SHARE = 0.1  # a unit with fewer of a column's numbers is a slip, rather than a second unit
+STRAY_SHARE = 0.1  # of the cells in a number's possible units. A unit with fewer is a slip, not a second unit
 
 
 class ColumnUnits:
@@ -34,7 +34,7 @@ class ColumnUnits:
         if not others:
             return usual
         if usual in self._cell_counts:  # the column mixes units
-            is_stray = self._cell_counts[usual] < STRAY_SHARE * self._cell_counts.total()
+            is_stray = self._cell_counts[usual] < STRAY_SHARE * sum(self._cell_counts[unit] for unit in used)
             return "" if is_stray else usual
         if others == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
             return ""
