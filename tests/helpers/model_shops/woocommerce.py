@@ -7,6 +7,7 @@ import copy
 import json
 from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
+from urllib.parse import parse_qsl, urlsplit
 
 from django.utils import timezone
 
@@ -18,27 +19,44 @@ LIST = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
 HEADER = ["ID", "Type", "SKU", "Name", "Published", "Visibility in catalog", "In stock?", "Stock", "Sale price"]
 HEADER += ["Regular price", "Parent", "Attribute 1 name", "Attribute 1 value(s)"]
 SENDER = "X-WC-Webhook-Source"
+DOLLAR = "&#36;"
+OWN_PRICES = {
+    "club": {"price_factor": Decimal("0.9"), "is_in_club": True},
+    "role": {"price_factor": Decimal("0.8")},
+    "currency": {"price_factor": Decimal("0.85"), "sign": "&pound;"},
+}
 PUBLISHED = {"publish": 1, "private": 0, "draft": -1}
 
 
 class Viewer(NamedTuple):
-    """A person to whom the shop displays prices: with the VAT of their address, and `discount` per cent off."""
+    """A person to whom the shop displays prices: with the VAT of their address, and `discount` per cent off.
+
+    Plugins for clubs, roles and currencies multiply the product's own price by `price_factor`, and strike out nothing.
+    A club's plugin leaves `regular_price` as it is.
+    """
 
     tax_factor: Decimal
     discount: int = 0
+    price_factor: Decimal = Decimal(1)
+    sign: str = DOLLAR
+    is_in_club: bool = False
+
+    def price(self, entered: Decimal) -> Decimal:
+        return _round(entered * self.price_factor)
 
     def sees(self, entered: Decimal) -> Decimal:
-        return _round(entered * self.tax_factor)
+        return _round(self.price(entered) * self.tax_factor)
 
     def pays(self, entered: Decimal) -> Decimal:
-        return _round(entered * self.tax_factor * (100 - self.discount) / 100)
+        return _round(self.price(entered) * self.tax_factor * (100 - self.discount) / 100)
 
 
 class WooCommerceShop(ModelShop):
     """`tax_factor` leads from an entered price to the shown one. A plugin takes `discount` per cent off for all.
 
     Webhooks are written for the `account` that is signed in, or else for a visitor. While `has_location` is false, they
-    are written as cron does in a shop that geolocates: without VAT.
+    are written as cron does in a shop that geolocates: without VAT. Another plugin multiplies the prices of visitors by
+    `visitors_factor`, but does not run in cron. While `ignores_include`, each request gets the whole list.
     """
 
     system = "woocommerce"
@@ -47,10 +65,12 @@ class WooCommerceShop(ModelShop):
     def __init__(self, site, products: list[Product], *, tax_factor: Decimal | str = "1", suffix: str = "") -> None:
         super().__init__(site, products)
         self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
-        self.discount = 0
+        self.discount, self.visitors_factor = 0, Decimal(1)
+        self.ignores_include = False
         self.account: Viewer | None = None
         self.listed_attributes: list[dict] = []  # of each product in its list
         self.address: str | None = site.url("/")  # as its webhooks name it
+        site.otherwise = self._answer_for_products
 
     def send(self, topic: str, document: dict, **headers: str) -> dict:
         return super().send(topic, document, **{SENDER: self.address} | headers)
@@ -66,6 +86,10 @@ class WooCommerceShop(ModelShop):
         """Lets an administrator work whose country has `vat` per cent. That of the shop has 20."""
         self.account = Viewer(self.tax_factor / Decimal("1.2") * (100 + vat) / 100, self.discount)
 
+    def sign_in_with_own_price(self, plugin: str) -> None:
+        """Lets an administrator work for whom one of OWN_PRICES applies."""
+        self.account = self.webhook_viewer._replace(**OWN_PRICES[plugin])
+
     def add_long_cache(self) -> None:
         """Puts a cache in front of the shop that keeps the first good answer for each address for ever."""
         kept = {}
@@ -79,25 +103,25 @@ class WooCommerceShop(ModelShop):
         self.site.in_front = answer
 
     def shown(self, entered: Decimal) -> Decimal:
-        return _round(entered * self.tax_factor)
+        return self.visitor.sees(entered)
 
     def paid(self, entered: Decimal) -> Decimal:
         return self.visitor.pays(entered)
 
     @property
     def visitor(self) -> Viewer:
-        return Viewer(self.tax_factor, self.discount)
+        return Viewer(self.tax_factor, self.discount, self.visitors_factor)
 
     @property
     def webhook_viewer(self) -> Viewer:
         if self.account:
             return self.account
-        return self.visitor if self.has_location else Viewer(Decimal(1), self.discount)
+        return Viewer(self.tax_factor if self.has_location else Decimal(1), self.discount)
 
     def price_html(self, variant: Variant, viewer: Viewer) -> str:
         """The plugin strikes out all that WooCommerce would display, except what that has struck out itself."""
         suffix = f' <small class="woocommerce-price-suffix">{self.suffix}</small>' if self.suffix else ""
-        regular, own = _amount(viewer.sees(variant.regular)), _amount(viewer.sees(variant.entered))
+        regular, own = (_amount(viewer.sees(price), viewer) for price in (variant.regular, variant.entered))
         struck = ""
         if variant.sale:
             struck = f'<del aria-hidden="true">{regular}</del>'
@@ -106,7 +130,7 @@ class WooCommerceShop(ModelShop):
                 f'<ins aria-hidden="true">{own}</ins><span class="screen-reader-text">Current price is: {own}.</span>'
             )
         if viewer.discount:
-            return f"<del>{own}{suffix}</del>&nbsp;<ins>{_amount(viewer.pays(variant.entered))}</ins>{suffix}"
+            return f"<del>{own}{suffix}</del>&nbsp;<ins>{_amount(viewer.pays(variant.entered), viewer)}</ins>{suffix}"
         return struck + own + suffix
 
     def _price_range(self, product: Product) -> str:
@@ -116,7 +140,7 @@ class WooCommerceShop(ModelShop):
         own = " &ndash; ".join(self.price_html(Variant(0, end), viewer._replace(discount=0)) for end in ends)
         if not viewer.discount:
             return own
-        discounted = " &ndash; ".join(_amount(viewer.pays(end)) for end in ends)
+        discounted = " &ndash; ".join(_amount(viewer.pays(end), viewer) for end in ends)
         return f"<del>{own}</del><br><ins>{discounted}</ins>"
 
     def permalink(self, product: Product, variant: Variant | None = None) -> str:
@@ -139,6 +163,21 @@ class WooCommerceShop(ModelShop):
         self.site.shows("/", b'<!doctype html><link rel="https://api.w.org/" href="/wp-json/">')
         for query, entries in (("catalog_visibility=catalog", products), ("type=variation", variations)):
             self.site.shows(f"{LIST}&{query}", json.dumps(entries).encode(), headers={"X-WP-TotalPages": "1"})
+
+    def _answer_for_products(self, path: str) -> Answer:
+        """Cuts the published list to the IDs in `include`, or to the variations of those in `parent`."""
+        query = dict(parse_qsl(urlsplit(path).query))
+        part = "type=variation" if query.get("type") == "variation" else "catalog_visibility=catalog"
+        whole = self.site.answers.get(f"{LIST}&{part}")
+        if whole is None or not path.startswith(LIST):
+            return Answer(status=404)
+        if self.ignores_include:
+            return whole
+        entries = json.loads(whole.body)
+        for parameter, field in (("include", "id"), ("parent", "parent")):
+            if query.get(parameter):
+                entries = [entry for entry in entries if str(entry.get(field)) in query[parameter].split(",")]
+        return Answer(json.dumps(entries).encode(), whole.status, {"X-WP-TotalPages": "1" if entries else "0"})
 
     def _entry(self, product: Product, variant: Variant) -> dict:
         cents, regular = (str(int(self.shown(price) * 100)) for price in (variant.entered, variant.regular))
@@ -219,6 +258,7 @@ class WooCommerceShop(ModelShop):
             self.send("product.deleted", {"id": id_})
 
     def document(self, product: Product, variant: Variant) -> dict:
+        viewer = self.webhook_viewer
         return {
             "id": variant.id,
             "type": "simple",
@@ -226,9 +266,9 @@ class WooCommerceShop(ModelShop):
             "status": "publish",
             "permalink": self.permalink(product, variant),
             "date_modified_gmt": timezone.now().replace(tzinfo=None).isoformat(),
-            "price": str(variant.entered),
-            "regular_price": str(variant.regular),
-            "price_html": self.price_html(variant, self.webhook_viewer),
+            "price": str(viewer.price(variant.entered)),
+            "regular_price": str(variant.regular if viewer.is_in_club else viewer.price(variant.regular)),
+            "price_html": self.price_html(variant, viewer),
             "tax_status": "taxable",
             "manage_stock": "parent" if variant.stock is None else True,
             "stock_quantity": product.stock_of(variant),
@@ -240,6 +280,6 @@ def _round(amount: Decimal) -> Decimal:
     return amount.quantize(Decimal("0.01"), ROUND_HALF_UP)
 
 
-def _amount(price: Decimal) -> str:
-    sign = '<span class="woocommerce-Price-currencySymbol">&#36;</span>'
+def _amount(price: Decimal, viewer: Viewer) -> str:
+    sign = f'<span class="woocommerce-Price-currencySymbol">{viewer.sign}</span>'
     return f'<span class="woocommerce-Price-amount amount"><bdi>{sign}{price:.2f}</bdi></span>'

@@ -25,7 +25,7 @@ class Answer:
 
 
 class Shop:
-    """Answers by path; unknown paths get a 404. `requests` has the path and headers of each request.
+    """Answers by path, or else with `otherwise`, which gives a 404. `requests` has each request's path and headers.
 
     The answers in `first` are sent once each, before the usual one of their path. Like WordPress, it ignores the time
     that we add to an address. `in_front` gets each request first, as a cache or a firewall does, and may call `answer`.
@@ -36,6 +36,7 @@ class Shop:
         self.first: dict[str, list[Answer]] = {}
         self.requests: list[tuple[str, Mapping[str, str]]] = []
         self.in_front: Callable[[str], Answer] = self.answer
+        self.otherwise: Callable[[str], Answer] = lambda _: Answer(status=404)
         shop = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -61,7 +62,7 @@ class Shop:
         path = TIME_PARAMETER.sub("", requested)
         if first := self.first.get(path):
             return first.pop(0)
-        return self.answers.get(path, Answer(status=404))
+        return self.answers.get(path) or self.otherwise(path)
 
     @property
     def paths(self) -> list[str]:

@@ -17,7 +17,7 @@ from tests.helpers import cast
 from tests.helpers.model_shops.products import simple, with_sizes
 from tests.helpers.model_shops.shop import bottle_of, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
-from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
+from tests.helpers.model_shops.woocommerce import OWN_PRICES, Viewer, WooCommerceShop
 
 pytestmark = pytest.mark.django_db(transaction=True)
 STEPS = 30
@@ -34,21 +34,35 @@ class SetUp(NamedTuple):
     is_followed: bool = True
     has_plugin: bool = False
     has_admin_abroad: bool = False
+    has_own_prices: bool = False  # for accounts, and for visitors, whose discount cron does not see
+    ignores_include: bool = False
 
 
 SET_UPS = {
     "geolocating": SetUp(tax_factor="1.2", geolocates=True),
     "net": SetUp(tax_factor="1.2"),
     "net, plugin, abroad": SetUp(tax_factor="1.2", has_plugin=True, has_admin_abroad=True),
+    "net, own prices": SetUp(tax_factor="1.2", has_own_prices=True),
+    "net, own prices, whole list": SetUp(tax_factor="1.2", has_own_prices=True, ignores_include=True),
     "net, not followed": SetUp(tax_factor="1.19", is_followed=False),
     "net, plugin, not followed": SetUp(tax_factor="1.2", has_plugin=True, is_followed=False),
     "gross": SetUp(),
     "gross, abroad": SetUp(has_admin_abroad=True),
     "gross, plugin, abroad": SetUp(has_plugin=True, has_admin_abroad=True),
+    "gross, own prices": SetUp(has_own_prices=True),
+    "gross, plugin, whole list": SetUp(has_plugin=True, ignores_include=True),
     "gross, not followed": SetUp(is_followed=False),
     "gross, plugin, not followed": SetUp(has_plugin=True, is_followed=False),
     "shopify": SetUp(ShopifyShop),
 }
+SET_UPS_IN_CI = (
+    "geolocating",
+    "net, own prices, whole list",
+    "net, plugin, not followed",
+    "gross, own prices",
+    "gross, plugin, abroad",
+    "shopify",
+)
 
 
 class RandomMerchant:
@@ -77,11 +91,13 @@ class RandomMerchant:
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
         if self.is_followed and self.set_up.has_plugin:
             actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
+        if self.set_up.has_own_prices:
+            actions += [self.change_visitors_prices, self.buy]
         action = self.random.choice(actions)
         account = self._sign_in(action)
 
         ways = [self.promptly]
-        silent = (self.export, self.check, self.change_unreported, self.change_copy)
+        silent = (self.export, self.check, self.change_unreported, self.change_copy, self.change_visitors_prices)
         has_webhooks = action not in (*silent, self.change_rule, self.change_rule_unseen)
         if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
             ways += [
@@ -107,6 +123,8 @@ class RandomMerchant:
         if self.set_up.has_plugin and may_be_customer and self.random.random() < 0.4:
             own_discount = self.random.choice((0, *DISCOUNTS))  # the plugin does not run on all pages of the admin
             shop.account = Viewer(shop.webhook_viewer.tax_factor, own_discount)
+        if self.set_up.has_own_prices and self.random.random() < 0.6:
+            shop.sign_in_with_own_price(self.random.choice(list(OWN_PRICES)))
         return shop.account or ""
 
     def possible_prices(self):
@@ -227,6 +245,11 @@ class RandomMerchant:
         self.change_rule_unseen()
         self.check()
 
+    def change_visitors_prices(self, *_):
+        """Begins or ends a discount that cron does not see."""
+        self.shop.visitors_factor = Decimal("0.85") if self.shop.visitors_factor == 1 else Decimal(1)
+        self.check()
+
     def change_copy(self, *_):
         """Tries a low price and a full stock on a staging copy, which keeps the products of the day it was made."""
         self.copy = self.copy or self.shop.make_copy()
@@ -262,6 +285,7 @@ def open_shop(site, set_up, seed):
     if set_up.system is WooCommerceShop:
         products.append(with_sizes(30, 4, 24, 50, shared_stock=2))
         shop = WooCommerceShop(site, products, tax_factor=set_up.tax_factor)
+        shop.ignores_include = set_up.ignores_include
         shop.add_long_cache()
     else:
         shop = ShopifyShop(site, products)
@@ -331,7 +355,7 @@ def run_shop(site, set_up, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("set_up", ["geolocating", "net, plugin, not followed", "gross, plugin, abroad", "shopify"])
+@pytest.mark.parametrize("set_up", SET_UPS_IN_CI)
 def test_emails_and_offers_are_true_of_a_shop_that_changes_at_random(site, set_up):
     assert run_shop(site, set_up, seed=1) > 0
 
