@@ -22,8 +22,10 @@ from pricing.following.product_pages.shown import AmountKind, ShownPrice
 from pricing.following.shops.woocommerce.price_html import list_prices, list_struck, read_area
 from pricing.money import CENT
 from pricing.money.amount_text import NUMBER, amount_of
+from pricing.money.currency_marks import currencies_of
 from pricing.money.tax_rates import TAX_RATES, differ_by_tax_rate, may_differ_by_tax, round_to_cent
 from pricing.names.bottle_sizes import UnclearSizeError
+from pricing.text import fold
 
 MIN_DISCOUNT = Decimal("0.005")  # of a price. A smaller difference comes from rounding
 ROUNDING_STEPS = (Decimal(1), Decimal("0.05"))  # to which shops round the prices that they display
@@ -96,20 +98,40 @@ def find_only_price(currency: str, price_html: str) -> Decimal | None:
 def _find_only_price(area: ProductArea, currency: str) -> Decimal | None:
     amounts = {shown.amount for shown in area.amounts if shown.kind is AmountKind.PRICE}
     prices = list_prices(area, currency)
-    if len(amounts) != 1 or not prices:
+    if len(amounts) != 1 or _find_first_amount(area) not in prices:  # a later amount may be the saving
         return None
-    if any(has_condition(price, area) or _has_unknown_label(price) or _is_for_several(price) for price in prices):
-        return None
+    for price in prices:
+        if has_condition(price, area) or _has_unknown_label(price, currency) or _is_for_several(price):
+            return None
     return prices[0].amount
 
 
-def _has_unknown_label(price: ShownPrice) -> bool:
-    """Returns whether a word before the amount may limit it, as “from” does in any language."""
+def _find_first_amount(area: ProductArea) -> ShownPrice | None:
+    """Returns the first amount that is not struck out. A badge such as “Save £6.00” does not count."""
+    for shown in area.amounts:
+        words = fold(_read_words_before(shown) or "")
+        is_badge = shown.kind is AmountKind.OTHER and shop_words.SAVING.search(words)
+        if shown.kind is not AmountKind.FORMER and not is_badge:
+            return shown
+    return None
+
+
+def _read_words_before(price: ShownPrice) -> str | None:
+    """Returns None for an amount in a long sentence."""
     number = next((each for each in NUMBER.finditer(price.caption) if amount_of(each) == price.amount), None)
-    if number is None:  # it is in a long sentence
+    if number is None:
+        return None
+    return without_amount(price.caption[: number.end()], price.amount)
+
+
+def _has_unknown_label(price: ShownPrice, currency: str) -> bool:
+    """Returns whether a word before the amount may limit it, as “from” does in any language."""
+    words = _read_words_before(price)
+    if words is None:
         return True
-    label = remove_known_words(PERCENTAGE.sub("", without_amount(price.caption[: number.end()], price.amount)))
-    return bool(shop_words.SALE_LABEL.sub("", label).strip())
+    label = remove_known_words(PERCENTAGE.sub("", words))
+    label = shop_words.SALE_LABEL.sub("", label).strip()
+    return bool(label) and currency not in currencies_of(label)  # the reader of pages takes the rand's “R” for a word
 
 
 def _is_for_several(price: ShownPrice) -> bool:

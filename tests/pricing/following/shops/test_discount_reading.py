@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from pricing.following.shops.woocommerce.discounts import find_listed_discount
 from pricing.following.shops.woocommerce.terms import read_displayed_price
 from tests.helpers.catalogues.reading import whole
 from tests.helpers.catalogues.woocommerce import woo
@@ -56,6 +57,7 @@ def listed(price_html, *, regular="4000", **fields):
         ("<del>£40.00</del> Now only <ins>£34.00</ins> per bottle", "4000"),
         ("<del>£40.00</del> -15% <ins>£34.00</ins>", "4000"),
         (rule("£40.00", "34.00") + " You save £6.00 (15%)", "4000"),
+        ("Save £6.00 " + rule("£40.00", "34.00"), "4000"),
         (rule("£40.00", "34.00") + " (£45.33 / l)", "4000"),
         (rule("£40.00", "34.00") + suffix("free delivery from 6 bottles"), "4000"),
     ],
@@ -97,6 +99,19 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
 def test_any_other_display_leaves_the_price_of_a_list(price_html):
     row = listed(price_html, regular="5000")
     assert (row.price, row.own_price) == ("40.00", "")
+
+
+def test_a_saving_behind_the_price_is_no_discount():
+    row = listed("<del>56,00 £</del> <ins>40,00 £</ins> <span>Sconto 16,00 £ (29%)</span>", regular="5600")
+    assert (row.price, row.own_price) == ("40.00", "")
+
+
+@pytest.mark.parametrize(
+    ("currency", "label", "discounted"), [("ZAR", "", 340), ("ZAR", "Vanaf", None), ("GBP", "", None)]
+)
+def test_the_shops_own_currency_sign_is_no_condition(currency, label, discounted):
+    price_html = f"<del>R400.00</del> {label} <ins>R340.00</ins>"
+    assert find_listed_discount(Decimal(400), Decimal(400), currency, price_html) == discounted
 
 
 def test_a_clearance_of_seventy_per_cent_is_a_discount():
