@@ -11,6 +11,7 @@ from typing import Any
 
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
 from pricing.events import (
+    CHECK_PRODUCTS,
     CHECK_SOURCE,
     FETCH_PICTURE,
     LATE_PRICE_OBSERVED,
@@ -253,6 +254,12 @@ SCHEMAS: dict[str, Schema] = {
         CHECK_SOURCE,
         "1.1",
         "A command: read the price list of a shop that we follow.",
+        {"source_id": contract("The ID of the followed shop.", type="integer", minimum=1)},
+    ),
+    CHECK_PRODUCTS: event(
+        CHECK_PRODUCTS,
+        "1.0",
+        "A command: ask a shop that we follow for the products that its webhooks have changed.",
         {"source_id": contract("The ID of the followed shop.", type="integer", minimum=1)},
     ),
     READ_PAGE: event(

@@ -36,6 +36,7 @@ WINE_REGROUPED = "wine.regrouped"  # a wine has other vintages and sizes than be
 REFRESH_CATALOGUE = "refresh_catalogue"  # a command: import a merchant's catalogue file, or continue
 FETCH_PICTURE = "fetch_picture"  # a command: fetch a merchant's picture of a wine
 CHECK_SOURCE = "check_source"  # a command: read the price list of a shop that we follow
+CHECK_PRODUCTS = "check_products"  # a command: ask such a shop for the products that its webhooks have changed
 READ_PAGE = "read_page"  # a command: read a product page that a user added for an alert
 
 CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed

@@ -30,6 +30,7 @@ from jobs.subscriptions import External, OnFailure, Perform, Prepare, Record, Ro
 from pricing.catalogues import handler as catalogues_handler
 from pricing.corrections import split_families
 from pricing.events import (
+    CHECK_PRODUCTS,
     CHECK_SOURCE,
     FETCH_PICTURE,
     LATE_PRICE_OBSERVED,
@@ -318,6 +319,24 @@ ROUTES = [
             sources_handler.record,
             at_once=settings.SOURCES_AT_ONCE,
             time_limit=settings.SOURCE_TIME_LIMIT,
+            may_repeat=True,
+        ),
+        ordered=False,
+        partitions=1,
+        batch=settings.SOURCES_AT_ONCE,
+        promise=settings.SOURCE_QUEUE_TIMEOUT,
+        check=sources_handler.check,
+    ),
+    # Asks WooCommerce shops for single products. Separate from whole lists, because their emails are waiting.
+    Route(
+        "product-checking",
+        (CHECK_PRODUCTS,),
+        External(
+            sources_handler.prepare,
+            sources_handler.perform_for_products,
+            sources_handler.record,
+            at_once=settings.SOURCES_AT_ONCE,
+            time_limit=settings.PAGE_TIME_LIMIT,
             may_repeat=True,
         ),
         ordered=False,

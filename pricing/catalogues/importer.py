@@ -203,9 +203,9 @@ def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> No
     file.settings["read_anew"] = _had_other_reader(reader.last_file)
     file.settings["question"] = next((question for sheet in file.sheets for question in sheet["questions"]), "")
     if file.is_sent and file.has_format(Format.WOOCOMMERCE_TEXT):
-        shop = shown_prices.load_evidence(file.merchant)
-        file.settings["partial"] = shop.has_list
-        file.settings["lacks_tax"] = shop.adds_tax
+        has_list = early_readings.has_list(file.merchant)
+        file.settings["partial"] = has_list
+        file.settings["lacks_tax"] = not has_list and shown_prices.load_evidence(file.merchant).adds_tax
 
 
 def _had_other_reader(last: CatalogueFile | None) -> bool:

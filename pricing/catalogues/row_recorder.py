@@ -61,7 +61,8 @@ def record_rows(
     listings = shop_products.find_for_file(file.merchant, prices, now=now)
     prices = _keep_sold_out(file, prices, listings, rows)
     current = list_waits.drop_outdated(file, prices)
-    settled = shown_prices.settle(file.merchant, current, listings, is_export=file.has_format(Format.WOOCOMMERCE_TEXT))
+    is_export = file.has_format(Format.WOOCOMMERCE_TEXT)
+    settled = shown_prices.settle_file(file.merchant, current, listings, is_export=is_export)
     rejected = unreadable + _reject_doubted(settled, rows)
 
     # Record the prices that we are sure of.

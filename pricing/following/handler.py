@@ -1,4 +1,4 @@
-"""Handles the commands `check_source` and `read_page`.
+"""Handles the commands `check_source`, `check_products` and `read_page`.
 
 An unreachable shop creates no dead letter: the reason is saved with the source, and the scheduled job queues the next
 attempt. An error in our code creates one, since only a release can correct it.
@@ -17,6 +17,7 @@ from jobs.outbox import publish
 from pricing import labels
 from pricing.following.pasted.checks import read_page
 from pricing.following.sources.checks import check_source
+from pricing.following.sources.product_checks import check_products
 from pricing.following.sources.rates import check_rates
 from pricing.following.sources.services import save_failure
 from pricing.models import PastedPage, PriceSource, RatesFile
@@ -45,6 +46,14 @@ def perform(source_id: int) -> timedelta | None:
         with suppress(DatabaseError, PriceSource.DoesNotExist):
             save_failure(PriceSource.objects.get(pk=source_id), labels.INTERNAL_ERROR)
         raise
+    finally:
+        connection.close()
+
+
+def perform_for_products(source_id: int) -> None:
+    """Checks a shop's waiting products on this thread's own database connection."""
+    try:
+        check_products(source_id)
     finally:
         connection.close()
 

@@ -1,4 +1,4 @@
-"""Queues early readings of a followed shop's list, when a webhook or an export leaves a doubt.
+"""Queues early readings of a followed shop's whole list, for the doubts that no request for single products settles.
 
 All doubts that arise before a reading begins share that reading. Call the functions that write in a transaction, after
 all other locks: they lock the shop's row.
@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from django.conf import settings
-from django.db.models import QuerySet
+from django.db.models import F, QuerySet
 from django.db.models.functions import Coalesce, Now
 
 from jobs.messages import NewMessage
@@ -47,6 +47,11 @@ def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
 def is_list_owed(source: PriceSource) -> bool:
     """Returns whether we have asked for the shop's list, and have not read it since."""
     return PriceSource.objects.filter(pk=source.pk, asked_at__isnull=False).exists()
+
+
+def has_asked_since_last_check(source: PriceSource) -> bool:
+    """Returns whether a further doubt would share its reading with an earlier one."""
+    return PriceSource.objects.filter(pk=source.pk, asked_at__gt=F("checked_at")).exists()
 
 
 def note_reading(source: PriceSource, *, read_at: datetime, now: datetime) -> None:

@@ -1,37 +1,37 @@
 """Decides about list waits: products that a webhook has changed, and that their followed shop's list has yet to show.
 
-With shown_prices.py, whose `settle` decides whether a price is certain or in doubt, this is one state machine. Each
-product is in one of these states:
+We ask a WooCommerce shop for the product after each webhook (product_requests.py). Shopify's webhooks have the prices
+of visitors, so we only read its list early if that lags (early_readings.py). Each product is in one of these states:
 
 none     It has no wait, so we believe the list.
 quiet    Its wait remembers what webhooks have replaced, so that a cached list cannot bring that back.
-urgent   The same, and we read the list early (early_readings.py), and then every five minutes until it answers.
-doubted  The same, and the wait holds a price as the merchant has entered it. The list's answer is paired with it.
+urgent   The same, and we ask the shop, and again every five minutes until it answers.
+doubted  The same, and the wait holds WooCommerce's price, which counts only if the shop never answers.
 
 The table has the state that follows each event:
 
 event                             what becomes of its price   none     quiet    urgent   doubted  function
 --------------------------------  --------------------------  -------  -------  -------  -------  ---------------
 A webhook…
-  changes nothing                 recorded, unless in doubt   none     quiet    urgent   doubted  begin
-  has a certain price, or none    recorded                    quiet    quiet    urgent   urgent   begin
-  has a price in doubt            waits; the offer stays      doubted  doubted  doubted  doubted  hold_prices
+  has WooCommerce's price         waits; the offer stays      doubted  doubted  doubted  doubted  begin
+  has Shopify's price, or none    recorded                    quiet    quiet    urgent   urgent   begin
   leaves a variation to the list  the offer ends              urgent   urgent   urgent   urgent   begin
   is older than the last list     dropped                     urgent   urgent   urgent   doubted  begin
   is unused, as from a copy       dropped                     none     quiet    urgent   doubted  unused_webhooks.py
   comes while we have no list     judged without a list       none     none     none     none     begin
-The shop's list…
-  was read before the wait        dropped                     -        quiet    urgent   doubted  drop_outdated
-  lags behind the webhook         dropped                     -        urgent   urgent   doubted  finish_list
-  answers                         recorded                    none     none     none     none     end_answered
+The list, or a product of it…
+  was read before the wait        dropped                     -        quiet    urgent   doubted  is_answer
+  lags behind the webhook         dropped                     -        urgent   urgent   doubted  is_answer
+  answers for the product alone   recorded                    -        quiet    quiet    quiet    finish_request
+  answers as a whole              recorded                    none     none     none     none     end_answered
   stops, or fails for 30 minutes  judged without a list       -        none     none     none     give_up
 An export…
-  has a certain price, or none    recorded                    none     quiet    urgent   urgent   end_answered
-  has a price in doubt            dropped                     none     quiet    urgent   doubted  settle
+  repeats the price, or has none  recorded                    none     quiet    urgent   urgent   end_answered
+  has another price               dropped                     none     quiet    urgent   doubted  shown_prices.py
 
 A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
-leaving the product out. Waits compare the shop's own prices, before a plugin's discount. If a price in doubt comes
-with another wine's name, the old offer ends.
+leaving the product out. Waits compare the shop's own prices, before a plugin's discount. If a waiting price comes with
+another wine's name, the old offer ends.
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -39,13 +39,12 @@ Call the functions that write in a transaction. Lock order: listings → wines �
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
-from pricing.listings import early_readings, shop_products, shown_price_rules, state
+from pricing.listings import early_readings, product_requests, shop_products, shown_price_rules, state
 from pricing.listings.appearances import NOT_ON_SALE, Appearance
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
@@ -68,44 +67,6 @@ def waiting_pairs(merchant: Merchant, system_ids: Collection[str]) -> dict[str, 
     return {wait.system_id: PricePair(wait.entered_price, wait.displayed_price) for wait in waits}
 
 
-def hold_prices(
-    merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing], *, now: datetime
-) -> list[ListedPrice]:
-    """Keeps the offers of a webhook's doubted products, and saves the webhook's time with their locked `listings`.
-
-    Returns the products that have no offer to keep, for the caller to record without a price.
-    """
-    unpriced = []
-    for price in _find_new_doubts(merchant, doubted, listings):
-        listing = listings.get(price.system_id)
-        at = min(price.occurred_at, now)  # the shop's clock must not make the list's answer look old
-        if listing and _offers_same_wine(listing, price):
-            Listing.objects.filter(pk=listing.pk).update(occurred_at=at, price_digest=None)
-        else:
-            unpriced.append(replace(price, in_stock=False, pair=None, occurred_at=at))
-    return unpriced
-
-
-def _find_new_doubts(
-    merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing]
-) -> list[ListedPrice]:
-    """Returns the doubted prices that are neither late nor waiting already."""
-    if not doubted:
-        return []
-    waiting = waiting_prices(merchant, listings.keys())
-    new_doubts = []
-    for price in doubted:
-        old = Appearance.of_listing(listings.get(price.system_id), waiting.get(price.system_id))
-        new = Appearance.of_price(price, is_entered=True)
-        if new != old and not _is_late(price, listings):
-            new_doubts.append(price)
-    return new_doubts
-
-
-def _offers_same_wine(listing: Listing, price: ListedPrice) -> bool:
-    return listing.price is not None and not state.contradicts(price.listed, listing)
-
-
 def begin(
     merchant: Merchant,
     *,
@@ -113,48 +74,58 @@ def begin(
     certain: Sequence[ListedPrice],
     doubted: Sequence[ListedPrice],
     awaited: Collection[str],
+    is_restored: bool,
     now: datetime,
 ) -> None:
-    """Begins or renews the waits of a webhook that has just been recorded.
+    """Begins or renews the waits of a webhook that has just been recorded, and asks the shop.
 
     `before` has its listings as they were, by system ID. `awaited` are the system IDs of variations of which only the
-    list can tell whether they are on sale.
+    list can tell whether they are on sale. `is_restored`: the product has come back from the bin.
     """
-    shop = early_readings.select_shops_with_list().filter(merchant=merchant).only("checked_at").first()
+    shop = early_readings.select_shops_with_list().filter(merchant=merchant).only("kind", "checked_at").first()
     if shop is None:
         _select(merchant, before).delete()  # the webhook has replaced a price that may still wait
         return
 
+    is_woocommerce = shop.kind == PriceSource.Kind.WOOCOMMERCE
     sent = [*certain, *doubted]
-    late = {price.system_id for price in sent if _is_late(price, before)}
+    late = {price.system_id for price in sent if is_late(price, before)}
     system_ids = before.keys() | {price.system_id for price in sent}
-    system_ids -= _find_superseded(shop, certain, before)
+    if not is_woocommerce:
+        system_ids -= _find_superseded(shop, certain, before)
     after = shop_products.load_by_system_id(merchant.pk, system_ids)
     appearances = _describe_webhook(after, certain, doubted)
     doubted_pairs = {price.system_id: price.pair for price in doubted if price.system_id not in late}
 
     begun = []
     for wait in _load_or_make(merchant, system_ids.union(awaited), now):
-        old = Appearance.of_listing(before.get(wait.system_id), wait.entered_price)
+        listing = before.get(wait.system_id)
+        old = Appearance.of_listing(listing, wait.entered_price)
         new = appearances.get(wait.system_id, NOT_ON_SALE)
         is_awaited = wait.system_id in awaited
-        if new != old or is_awaited:
+        is_changed = new != old or is_awaited
+        if is_changed:
             _renew(wait, old, now)
             _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
-            if pair := doubted_pairs.get(wait.system_id):
-                _note_display(wait, new, pair, before.get(wait.system_id))
+        pair = doubted_pairs.get(wait.system_id)
+        if pair and (is_changed or is_restored):
+            _note_display(wait, new, pair, listing, is_restored=is_restored)
+        if is_changed or new.is_entered:  # a waiting price may come again although visitors see a new one
+            wait.asked_at = now if is_woocommerce else None
             begun.append(wait)
 
     _save(begun)
     state.expect_row([after[wait.system_id] for wait in begun if wait.system_id in after])
-    if any(wait.is_urgent for wait in begun):
+    if begun and is_woocommerce:
+        product_requests.ask(merchant, now=now)
+    elif any(wait.is_urgent for wait in begun):
         early_readings.ask_for_list(merchant, now=now)
 
 
 def _find_superseded(shop: PriceSource, prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> set[str]:
     """Returns the late products that no list can have overtaken, since we have read none. They leave no doubt."""
     since_last_list = [price for price in prices if shop.checked_at and price.occurred_at > shop.checked_at]
-    return {price.system_id for price in since_last_list if _is_late(price, listings)}
+    return {price.system_id for price in since_last_list if is_late(price, listings)}
 
 
 def _describe_webhook(
@@ -176,7 +147,8 @@ def _load_or_make(merchant: Merchant, system_ids: Collection[str], now: datetime
     return list(waits.values())
 
 
-def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
+def is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
+    """Returns whether the price's listing has newer data. `listings` are by system ID."""
     listing = listings.get(price.system_id)
     return listing is not None and state.is_older(price, listing)
 
@@ -184,10 +156,13 @@ def _is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
 def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
     """Starts a wait again, and remembers the appearance that the webhook has replaced."""
     if now - wait.began_at > CACHE_TIME:
-        wait.replaced = []
+        wait.replaced, wait.outdated = [], []
     if any(old != earlier and old.may_appear_as(earlier) for earlier in _list_replaced(wait)):
         old = old._replace(is_entered=False)  # it is an earlier price without VAT, or else visitors saw it as entered
-    if old not in _list_replaced(wait):
+    was_asked_for = old.is_entered and wait.asked_at is None  # and not shown, so it may have been a member's price
+    if was_asked_for:
+        wait.outdated = [*wait.outdated, old.as_json()][-MAX_REPLACED:]
+    elif old not in _list_replaced(wait):
         wait.replaced = [*wait.replaced, old.as_json()][-MAX_REPLACED:]
     wait.began_at = now
 
@@ -206,34 +181,81 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
 
 
-def _note_display(wait: ListWait, new: Appearance, sent: PricePair, listing: Listing | None) -> None:
-    """Notes what a doubted price's webhook displays. If only that is new, the list may answer with the known price."""
+def _note_display(
+    wait: ListWait, new: Appearance, sent: PricePair, listing: Listing | None, *, is_restored: bool
+) -> None:
+    """Notes what the webhook of a waiting price displays, and which of the replaced appearances can still answer it."""
     wait.displayed_price = sent.shown
-    if listing and shown_price_rules.is_own_price_unchanged(sent, state.price_pair(listing)):
+    displayed = new._replace(price=sent.shown or sent.entered, is_entered=False)
+    replaced = [old for old in _list_replaced(wait) if not (old.is_entered and old.may_appear_as(displayed))]
+
+    # Nobody reprices a product in the bin.
+    if listing and (is_restored or shown_price_rules.is_own_price_unchanged(sent, state.price_pair(listing))):
         unchanged = new._replace(price=listing.shown_price, is_entered=False)
-        wait.replaced = [old.as_json() for old in _list_replaced(wait) if old != unchanged]
+        replaced = [old for old in replaced if old != unchanged]
+    wait.replaced = [old.as_json() for old in replaced]
 
 
-def note_restoring(merchant: Merchant, doubted: Sequence[ListedPrice]) -> None:
-    """Lets the list answer with a restored product's earlier price, if that is the entered one with VAT.
+def list_asked(merchant: Merchant, *, limit: int) -> list[ListWait]:
+    """Returns the waits for the next request for products. Those whose webhooks seem to change nothing come last."""
+    asked = ListWait.objects.filter(merchant=merchant, asked_at__isnull=False)
+    return list(asked.alias(is_unchanged=Q(replaced=[])).order_by("is_unchanged", "began_at")[:limit])
 
-    After any other webhook that could be a cached price from before a cut, but nobody reprices a product in the bin.
+
+def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime, is_whole_list: bool = True) -> bool:
+    """Returns whether we believe a list that shows the product like this.
+
+    A whole list may come from a cache, and so be older than the shop's last answer for the product alone.
     """
-    restored = {price.system_id: Appearance.of_price(price, is_entered=True) for price in doubted}
-    waits = list(_load(merchant, restored).values())
-    for wait in waits:
-        new = restored[wait.system_id]
-        wait.replaced = [old.as_json() for old in _list_replaced(wait) if not new.may_appear_as(old)]
-    _save(waits)
-
-
-def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime) -> bool:
-    """Returns whether we believe a list that shows the product like this."""
     if read_at < wait.began_at:
         return False
     if read_at >= wait.began_at + CACHE_TIME:
         return True
-    return not any(old.may_appear_as(listed) for old in _list_replaced(wait))
+    earlier = [*wait.outdated, *wait.replaced] if is_whole_list else wait.replaced
+    return not any(Appearance.from_json(old).may_appear_as(listed) for old in earlier)
+
+
+def drop_lagging(merchant: Merchant, rows: Sequence[ListedPrice], *, read_at: datetime) -> list[ListedPrice]:
+    """Returns the rows of a request for products without those that are no answer to their waits."""
+    waits = _load(merchant, [row.system_id for row in rows])
+    return [
+        row
+        for row in rows
+        if row.system_id in waits
+        and is_answer(waits[row.system_id], Appearance.of_price(row), read_at=read_at, is_whole_list=False)
+    ]
+
+
+def finish_request(
+    merchant: Merchant,
+    asked: Collection[str],
+    *,
+    rows: Sequence[ListedPrice],
+    listings: Mapping[str, Listing],
+    read_at: datetime,
+) -> None:
+    """Quietens the waits that a request for products has answered. The others become urgent."""
+    appearances = {row.system_id: Appearance.of_price(row) for row in rows}
+    late = {row.system_id for row in rows if is_late(row, listings)}
+    waits = list(_select(merchant, asked).select_for_update(skip_locked=True))  # a webhook is renewing the locked ones
+    for wait in waits:
+        listed = appearances.get(wait.system_id, NOT_ON_SALE)
+        if is_answer(wait, listed, read_at=read_at, is_whole_list=False) and wait.system_id not in late:
+            _quieten(wait, listed)
+        else:
+            wait.is_urgent = True
+        if wait.asked_at and wait.asked_at <= read_at:
+            wait.asked_at = None
+    _save(waits)
+
+
+def _quieten(wait: ListWait, listed: Appearance) -> None:
+    """Keeps of an answered wait only what a cached whole list must not bring back."""
+    earlier = dict.fromkeys(map(Appearance.from_json, [*wait.outdated, *wait.replaced]))
+    wait.outdated = [old.as_json() for old in earlier if not old.may_appear_as(listed)][-MAX_REPLACED:]
+    wait.replaced = []
+    wait.entered_price = wait.displayed_price = None
+    wait.is_urgent = False
 
 
 def drop_outdated(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[ListedPrice]:
@@ -264,7 +286,7 @@ def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Map
 
     The row of an export ends no wait, but replaces the price that waits.
     """
-    recorded = [row.system_id for row in rows if row.system_id and not _is_late(row, listings)]
+    recorded = [row.system_id for row in rows if row.system_id and not is_late(row, listings)]
     waits = _select(file.merchant, recorded).filter(began_at__lte=file.as_of)
     if file.is_shop_list:
         waits.delete()
@@ -307,9 +329,22 @@ def give_up(merchant: Merchant, system_ids: Collection[str]) -> None:
 
 def select_shops_to_ask_again() -> QuerySet[Merchant]:
     """Selects the merchants with an urgent wait for which no list is on its way."""
-    idle = early_readings.select_shops_with_list().filter(asked_at=None, file__status__in=CatalogueFile.FINISHED)
+    is_idle = Q(asked_at=None, file__status__in=CatalogueFile.FINISHED)
+    may_answer_without_list = Q(kind=PriceSource.Kind.WOOCOMMERCE) & ~Q(error="")
+    shops = early_readings.select_shops_with_list().filter(is_idle | may_answer_without_list)
     urgent = ListWait.objects.filter(is_urgent=True)
-    return Merchant.objects.filter(pk__in=idle.values("merchant")).filter(pk__in=urgent.values("merchant"))
+    return Merchant.objects.filter(pk__in=shops.values("merchant")).filter(pk__in=urgent.values("merchant"))
+
+
+def ask_again(merchant: Merchant, *, now: datetime) -> None:
+    """Asks the shop for the products of its urgent waits. Of Shopify, we can only read the whole list."""
+    if not early_readings.has_list(merchant):
+        early_readings.ask_for_list(merchant, now=now)
+        return
+    unasked = ListWait.objects.filter(merchant=merchant, is_urgent=True, asked_at=None)
+    system_ids = unasked.select_for_update(skip_locked=True).values_list("system_id", flat=True)
+    _select(merchant, system_ids).update(asked_at=now)
+    product_requests.ask(merchant, now=now)
 
 
 def adopt_stored_doubts(source: PriceSource) -> None:
@@ -347,5 +382,5 @@ def _save(waits: Sequence[ListWait]) -> None:
         waits,
         update_conflicts=True,
         unique_fields=["merchant", "system_id"],
-        update_fields=["began_at", "replaced", "entered_price", "displayed_price", "is_urgent"],
+        update_fields=["began_at", "replaced", "outdated", "entered_price", "displayed_price", "is_urgent", "asked_at"],
     )

@@ -70,6 +70,13 @@ class PriceSource(models.Model):
         editable=False,
         help_text="When a webhook or an export last left a doubt that its list has to settle.",
     )
+    # See listings/product_requests.py.
+    products_due_at = models.DateTimeField(
+        null=True, editable=False, help_text="When the queued check of its waiting products is due."
+    )
+    products_paced_until = models.DateTimeField(
+        null=True, editable=False, help_text="When these checks have paid off their requests at the steady pace."
+    )
     # See following/webhooks/unused_webhooks.py.
     unused_webhook_at = models.DateTimeField(
         null=True, editable=False, help_text="When a webhook was last about other prices than those in its list."
@@ -212,9 +219,13 @@ class ListWait(models.Model):
     system_id = models.TextField()
     began_at = models.DateTimeField(help_text="When the last such webhook arrived.")
     replaced = models.JSONField(default=list, help_text="How the product appeared before these webhooks.")
-    entered_price = native_price_field("The webhook’s price, if visitors may see another.")
+    outdated = models.JSONField(
+        default=list, db_default=[], help_text="How it appeared before the shop last answered for this product."
+    )
+    entered_price = native_price_field("The webhook’s price. Visitors may see another.")
     displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
-    is_urgent = models.BooleanField(default=False, help_text="Whether we read the list early for it.")
+    is_urgent = models.BooleanField(default=False, help_text="Whether we keep asking the shop for it.")
+    asked_at = models.DateTimeField(null=True, help_text="Since when it waits for the next request for products.")
 
     class Meta:
         default_permissions = ()

@@ -90,6 +90,7 @@ from tests.helpers.cast import NOW, alert, merchant, person, price, wine, with_a
 from tests.helpers.catalogues.importing import csv, received, row, shelf, taken
 from tests.helpers.cellars.cast import cellar
 from tests.helpers.families.shops import families, sell
+from tests.helpers.feeds import shops as webhooks
 from tests.helpers.jobs.dead_letters import make_dead_letter
 from tests.helpers.pasted import user as pages_user
 from tests.helpers.pricing.listings import VAGUE, ask, take
@@ -393,6 +394,18 @@ def a_followed_shop() -> None:
     sources.check_now(source=source)
 
 
+def a_waiting_product() -> None:
+    """Follows a WooCommerce shop, whose webhook then reports another price."""
+    a_shop()
+    shop[0].system = "woocommerce"
+    followed = follow(shop[0]).merchant
+    shop[0].change("Cuvée 1 2019", price="18.00")
+    credentials.create_secret(merchant=followed, note="", now=NOW, text=webhooks.SECRET, kind="woocommerce")
+    changed_at = timezone.now().replace(tzinfo=None).isoformat()
+    product = webhooks.woo_product(id=shop[0].bottles[0].id, name="Cuvée 1 2019", date_modified_gmt=changed_at)
+    webhooks.send("woocommerce", product, {"X-WC-Webhook-Source": None}, merchant=followed.pk)
+
+
 def a_page() -> None:
     """Follows a bottle on a shop's page. Then its price changes, and an operator trusts the shop."""
     a_shop()
@@ -448,6 +461,7 @@ ROUTES = [
     route("tasks-labels-default", a_damaged_photo, photo_states, queue_empties_later=True),
     route("atomic-tasks-default", lambda: add_breaker.enqueue("mail"), task_states),
     route("source-checking", a_followed_shop, shop_prices, others=("catalogue-refresh",), turns=True),
+    route("product-checking", a_waiting_product, shop_prices, turns=True),
     route("page-reading", a_page, page_alerts, turns=True),
     route("dead-letter-redrive", create_fixed_dead_letters, redriven, others=("price-history",), turns=True),
 ]

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from jobs.scheduler.job import Run
-from pricing.listings import early_readings, list_waits, recording, shown_price_rules, shown_prices, state
+from pricing.listings import list_waits, recording, shown_price_rules, shown_prices, state
 from pricing.models import Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
@@ -15,7 +15,7 @@ WAITS_AT_ONCE = 500
 
 
 def follow_up(run: Run, now: datetime) -> None:
-    """Gives up the waits whose list we cannot read, and asks again for the lists that were no answer."""
+    """Gives up the waits whose list we cannot read, and asks the shops again that have not answered."""
     for source in PriceSource.shops.exclude(asked_at=None).defer("cached_pages"):
         with run.fenced():
             list_waits.adopt_stored_doubts(source)
@@ -29,7 +29,7 @@ def follow_up(run: Run, now: datetime) -> None:
 
     for merchant in list_waits.select_shops_to_ask_again():
         with run.fenced():
-            early_readings.ask_for_list(merchant, now=now)
+            list_waits.ask_again(merchant, now=now)
 
 
 def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> None:
@@ -55,6 +55,6 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
             )
             prices.append(price)
 
-    settled = shown_prices.settle(merchant, prices, listings, has_lost_list=True)
+    settled = shown_prices.settle_without_list(merchant, prices, listings, has_lost_list=True)
     recording.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
     list_waits.give_up(merchant, sent.keys())

@@ -11,9 +11,10 @@ from datetime import datetime
 
 from django.db import transaction
 
+from pricing.following.shops import woocommerce
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.listings import list_waits, recording, removal, shop_products, shown_prices
+from pricing.listings import early_readings, held_prices, list_waits, recording, removal, shop_products, shown_prices
 from pricing.listings.results import KeptReason, ListingResult
 from pricing.models import Listing, Merchant
 from pricing.names.listed import ListedPrice
@@ -32,10 +33,9 @@ def record_update(
         merchant, update.prices, removed=update.removed, handle=update.handle, now=now
     )
 
-    # Find the prices that visitors see, and hold back those in doubt.
-    by_source_id = {listing.source_id: listing for listing in by_system_id.values()}
-    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, by_system_id), by_source_id)
-    unpriced = list_waits.hold_prices(merchant, settled.doubted, by_system_id, now=now)
+    # Hold back the prices that visitors may not see. In a followed WooCommerce shop, these are all.
+    settled = _settle(merchant, update, by_system_id)
+    unpriced = held_prices.hold(merchant, settled.doubted, by_system_id, now=now)
 
     # Record the prices, and end the offers of the variants that have gone.
     results = recording.record_prices(
@@ -59,12 +59,17 @@ def record_update(
             now=now,
         )
 
-    # If we follow the shop, wait for its list to show the change.
+    # If we follow the shop, wait for it to show the change. sources/product_checks.py asks WooCommerce for that.
+    held_prices.save_quantities(merchant, settled.doubted, by_system_id)
     list_waits.begin(
-        merchant, before=by_system_id, certain=settled.prices, doubted=settled.doubted, awaited=update.awaited, now=now
+        merchant,
+        before=by_system_id,
+        certain=settled.prices,
+        doubted=settled.doubted,
+        awaited=update.awaited,
+        is_restored=update.is_restored,
+        now=now,
     )
-    if update.is_restored:
-        list_waits.note_restoring(merchant, settled.doubted)
 
     results = _with_doubts(results, settled.doubted)
     return _with_system_ids(results, by_system_id)
@@ -74,9 +79,16 @@ def observations_of(merchant: Merchant, update: ShopUpdate) -> list[PriceObserva
     """Returns the observations that a webhook has for the current listings. Changes nothing."""
     stored = shop_products.by_system_id(merchant.pk, [price.system_id for price in update.prices])
     by_system_id = {listing.system_id: listing for listing in stored}
-    by_source_id = {listing.source_id: listing for listing in stored}
-    settled = shown_prices.settle(merchant, _with_source_ids(update.prices, by_system_id), by_source_id)
-    return recording.observations_of(merchant, settled.prices)
+    return recording.observations_of(merchant, _settle(merchant, update, by_system_id).prices)
+
+
+def _settle(merchant: Merchant, update: ShopUpdate, by_system_id: Mapping[str, Listing]) -> shown_prices.SettledPrices:
+    prices = _with_source_ids(update.prices, by_system_id)
+    by_source_id = {listing.source_id: listing for listing in by_system_id.values()}
+    is_woocommerce = any(woocommerce.product_id(price.system_id) for price in prices)
+    if is_woocommerce and early_readings.has_list(merchant):
+        return shown_prices.doubt_all(prices, by_source_id)
+    return shown_prices.settle_without_list(merchant, prices, by_source_id)
 
 
 def _source_id(system_id: str, by_system_id: Mapping[str, Listing]) -> str:

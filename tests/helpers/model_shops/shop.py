@@ -12,6 +12,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
+from jobs.models import Delivery
 from jobs.testing import run_job, run_pending
 from pricing.catalogues import files
 from pricing.feeds import credentials
@@ -20,6 +21,8 @@ from pricing.models import AnyOffer, CatalogueFile, FetchHost, ListWait, Merchan
 from tests.helpers import cast
 from tests.helpers.feeds import shops
 from tests.helpers.model_shops.products import Product, ShopWine, Variant
+
+AGED_TIMES = ("due_at", "products_due_at", "products_paced_until", "unused_webhook_at", "unused_webhook_asked_at")
 
 
 class ModelShop:
@@ -103,14 +106,18 @@ class ModelShop:
         """Lets the workers finish, with the shop's list as it is now."""
         if not self._is_list_frozen:
             self.publish_list()
-        FetchHost.objects.update(free_at=F("free_at") - timedelta(days=1))
+        self.free_host()
         run_pending(*subscriptions)
 
+    def free_host(self) -> None:
+        FetchHost.objects.update(free_at=F("free_at") - timedelta(days=1))
+
     def pass_minutes(self, minutes: int) -> None:
-        """Ages the waits, the unused webhooks and the next check, and runs the job that looks after them."""
+        """Ages the waits, the unused webhooks and the next checks, and runs the job that looks after them."""
         passed = timedelta(minutes=minutes)
         ListWait.objects.update(began_at=F("began_at") - passed)
-        for column in ("due_at", "unused_webhook_at", "unused_webhook_asked_at"):
+        Delivery.objects.filter(subscription__name="product-checking").update(visible_at=F("visible_at") - passed)
+        for column in AGED_TIMES:
             PriceSource.objects.update(**{column: F(column) - passed})
         run_job("due-sources")
         self.settle()

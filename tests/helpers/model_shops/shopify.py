@@ -59,7 +59,7 @@ class ShopifyShop(ModelShop):
         return entry
 
     def export_rows(self) -> list[list]:
-        rows = [HEADER]
+        rows = [list(HEADER)]
         for product in self.products:
             first = [product.name, "true", "active" if product.is_public else "draft", _option_name(product)]
             for variant in product.variants:

@@ -9,7 +9,7 @@ from django.core import mail
 from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
-from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
+from tests.helpers.model_shops.woocommerce import OWN_PRICES, Viewer, WooCommerceShop
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 BOTTLE = ShopWine(1, 750)
@@ -42,8 +42,9 @@ def test_a_rule_for_all_is_emailed_and_lasts_until_the_list_shows_its_end(site, 
     shop.check()
     assert emailed(shop) == ["38.40"]
 
-    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
-    shop.send_export()
+    shop.report_product(wine)
+    shop.settle()
+    assert shop.send_export().rejected == 0
     assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: Decimal("38.40")}, 0)
 
     shop.discount = 0
@@ -58,7 +59,7 @@ def test_the_list_tells_at_once_whether_a_webhooks_discount_is_for_all(site, ent
     shop.discount, shop.account = for_all, Viewer(shop.tax_factor, 20)
     shop.report_product(wine)
     assert shop.offers() == {BOTTLE: 48}
-    assert (emailed(shop), ListWait.objects.count()) == (emails, 0)
+    assert (emailed(shop), ListWait.objects.get().is_urgent) == (emails, False)
 
 
 @gross_and_net
@@ -72,12 +73,35 @@ def test_from_abroad_a_change_of_stock_is_no_drop_and_a_real_one_arrives_at_once
     assert emailed(shop) == ["43.20"]
 
 
-def test_a_net_shop_needs_its_list_only_for_the_first_change_of_a_price(site):
+@gross_and_net
+@pytest.mark.parametrize("plugin", OWN_PRICES)
+@pytest.mark.cases(3)
+def test_an_accounts_own_price_is_no_drop_and_a_real_one_arrives_at_once(site, entered, tax_factor, plugin):
+    shop = followed(site, wine := simple(11, 1, entered + 5), tax_factor=tax_factor)
+    reprice(shop, wine, entered)
+    shop.pass_minutes(15)
+    shop.sign_in_with_own_price(plugin)
+    shop.report_product(wine)
+    assert (emailed(shop), shop.offers()) == ([], {BOTTLE: 48})
+
+    assert reprice(shop, wine, entered * Decimal("0.75"))["reason"] == "tax unclear"
+    assert emailed(shop) == ["36.00"]
+
+
+def test_a_discount_that_cron_does_not_see_outlasts_a_purchase_and_a_cut(site):
+    shop = followed(site, wine := simple(11, 1, 48))
+    shop.visitors_factor = Decimal("0.85")
+    shop.check()
+    shop.report_product(wine)
+    assert (emailed(shop), shop.offers()) == (["40.80"], {BOTTLE: Decimal("40.80")})
+    reprice(shop, wine, 40)
+    assert emailed(shop) == ["40.80", "34.00"]
+
+
+def test_a_net_shops_price_has_its_vat_once_a_webhook_has_displayed_it(site):
     shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
-    assert reprice(shop, wine, 35)["reason"] == "tax unclear"
+    reprice(shop, wine, 35)
     assert (emailed(shop), AnyOffer.objects.get().tax) == (["42.00"], "included")
-    assert reprice(shop, wine, 30)["applied"]
-    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 36}, None)
 
 
 def test_a_cached_list_with_a_new_discount_does_not_bring_back_a_sold_out_wine(site):
@@ -122,7 +146,7 @@ def restock(shop):
     return at_once, shop.offers()[BOTTLE]
 
 
-def test_only_the_list_brings_back_a_variation_that_had_a_discount(site):
+def test_a_variation_returns_with_its_discount(site):
     shop = sell_out_shared_stock(site, discount=10)
     assert restock(shop) == (None, 54)
 
@@ -131,14 +155,14 @@ def test_a_variation_does_not_return_with_a_discount_that_has_ended(site):
     shop = sell_out_shared_stock(site, discount=10)
     shop.discount = 0
     shop.check()
-    assert restock(shop) == (60, 60)
+    assert restock(shop) == (None, 60)
 
 
 def test_a_variation_does_not_return_with_another_countrys_vat(site):
     shop = sell_out_shared_stock(site, discount=0)
     shop.sign_in_abroad(19)
     shop.report_variant(shop.products[0], shop.products[0].variants[0])
-    assert restock(shop) == (60, 60)
+    assert restock(shop) == (None, 60)
 
 
 @gross_and_net
@@ -186,3 +210,14 @@ def test_without_its_list_a_net_shops_first_change_arrives_but_no_other_vat_on_t
         for _ in range(2):
             shop.pass_minutes(16)
         assert shop.offers() == {BOTTLE: price}
+
+
+def test_without_its_list_a_purchase_in_a_net_shop_is_no_drop_although_other_products_have_no_vat(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 40), simple(12, 2, 25)], tax_factor="1.2")
+    shop.follow()
+    Listing.objects.filter(price=30).update(entered_price=30)
+    with shop.failing_list(403):
+        shop.report_product(wine)
+        for _ in range(3):
+            shop.pass_minutes(16)
+    assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (48, 0)

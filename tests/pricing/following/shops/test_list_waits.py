@@ -35,17 +35,20 @@ def reprice(shop, product, price):
     shop.report_variant(product, product.variants[0])
 
 
-def test_a_failed_reading_is_repeated_within_minutes_and_a_sale_needs_none(site):
-    shop = followed(site, cut := simple(11, 1, 30), reduced := simple(12, 2, 40))
+def count_urgent():
+    return ListWait.objects.filter(is_urgent=True).count()
+
+
+def test_a_failed_reading_is_repeated_within_minutes(site):
+    shop = followed(site, wine := simple(11, 1, 30))
     with shop.failing_list():
-        reprice(shop, cut, 22)
-        reduced.variants[0].sale = Decimal(32)
-        shop.report_product(reduced)
+        reprice(shop, wine, 22)
         shop.settle()
-        shop.pass_minutes(3)
-    assert (shop.offers(), shop.source.failures) == ({BOTTLE: 30, ShopWine(2): 32}, 2)
-    shop.pass_minutes(12)
-    assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
+        for _ in range(2):
+            shop.pass_minutes(3)
+    assert (shop.offers(), shop.source.failures) == ({BOTTLE: 30}, 2)
+    shop.pass_minutes(5)
+    assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
 
 
 @pytest.mark.parametrize(("tax_factor", "expected"), [("1", [20, 22, 50]), ("1.2", [24, 36])])
@@ -100,7 +103,7 @@ def test_a_cached_list_undoes_no_webhook_and_is_read_again(site, system):
         shop.check()
     assert (shop.offers().keys(), shop.offers()[ShopWine(4)]) == ({BOTTLE, ShopWine(4)}, 35)
     shop.pass_minutes(5)
-    assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
+    assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
 
 
 @pytest.mark.expensive
@@ -111,9 +114,9 @@ def test_after_a_quarter_of_an_hour_we_believe_the_list_and_stop_reading_it(site
     shop.pass_minutes(10)
     assert shop.offers() == {}
     shop.pass_minutes(5)
-    readings = len(published(CHECK_SOURCE))
+    requests = len(site.requests)
     shop.pass_minutes(5)
-    assert (shop.offers(), len(published(CHECK_SOURCE))) == ({BOTTLE: 30}, readings)
+    assert (shop.offers(), len(site.requests)) == ({BOTTLE: 30}, requests)
 
 
 @pytest.mark.parametrize("listed", ["61.20", pytest.param("85.20", marks=pytest.mark.expensive)])
@@ -226,6 +229,7 @@ def test_a_list_takes_back_a_false_without_vat_once_a_wine_shows_its_entered_pri
     else:
         shop.report_product(wine)
     shop.pass_minutes(15)
+    shop.check()
     assert list(AnyOffer.objects.values_list("tax", flat=True)) == ["", ""]
 
 

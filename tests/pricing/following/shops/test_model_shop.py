@@ -295,6 +295,8 @@ def open_shop(site, set_up, seed):
         for product in products:
             shop.report_creation(product)
         shop.settle()
+    if set_up.has_own_prices:
+        raise_all_prices(shop)
     assert shop.offers() == shop.best_prices()
     CatalogueSettings.objects.update_or_create(merchant=shop.merchant, defaults={"smallest_share": 1})
     for wine in Wine.objects.all():
@@ -303,6 +305,15 @@ def open_shop(site, set_up, seed):
             watch_vintages(wine)
     shop.settle()
     return RandomMerchant(shop, seed, set_up)
+
+
+def raise_all_prices(shop):
+    """Lets us see a true change of each price, as in a shop that has been connected for a while."""
+    for product in shop.products:
+        for variant in product.variants:
+            variant.regular += 1
+            shop.report_variant(product, variant)
+    shop.settle()
 
 
 def announced_prices():

@@ -10,7 +10,7 @@ from django.db.models import F
 
 from jobs.testing import published
 from pricing.catalogues import report
-from pricing.events import CHECK_SOURCE, PRICE_CHANGED
+from pricing.events import CHECK_PRODUCTS, PRICE_CHANGED
 from pricing.models import AnyOffer, CatalogueSettings, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv, taken
@@ -155,17 +155,16 @@ def test_a_net_export_keeps_the_prices_of_webhooks_and_tells_the_merchant(site):
     assert "$24.00" in subject
 
 
-def test_a_webhook_without_vat_makes_us_read_the_list_once_and_a_real_drop_arrives(site):
+def test_a_webhook_without_vat_makes_us_ask_once_and_a_real_drop_arrives(site):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 25), other := simple(12, 2, 10)], tax_factor="1.2")
     shop.follow()
     shop.has_location = False
     watch(shop, "28")
-    checks = len(published(CHECK_SOURCE))
     answers = [shop.report_product(product)["results"][0]["reason"] for product in (wine, other, wine)]
     assert answers == ["tax unclear"] * 3
-    assert (subjects(shop), len(published(CHECK_SOURCE))) == ([], checks + 1)
+    assert (subjects(shop), len(published(CHECK_PRODUCTS))) == ([], 1)
     shop.pass_minutes(15)  # until then, the list’s $30 may be from before a cut to $25
-    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
+    assert (shop.offers(), subjects(shop)) == (shop.best_prices(), [])
 
     put_on_sale(shop, wine, 20)
     [subject] = subjects(shop)
@@ -194,22 +193,16 @@ def run_and_disconnect(function, *arguments):
         connection.close()
 
 
-def test_a_gross_shop_needs_its_list_only_for_the_first_change_of_a_price(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)])
-    shop.follow()
-    assert shop.report_product(wine)["results"][0]["reason"] == "unchanged"
-    put_on_sale(shop, wine, 25)
-    shop.settle()
-    assert shop.offers() == {BOTTLE: 25}
-    put_on_sale(shop, wine, 22)
-    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 22}, None)
-
-
-def test_a_webhook_without_price_html_gives_its_price_as_it_is(site):
+def test_a_webhook_without_price_html_gives_its_price_as_it_is_unless_we_follow_the_shop(site):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 30)], tax_factor="1.2")
+    bare = {"price": "20", "price_html": None}
+    shop.send("product.updated", shop.document(wine, wine.variants[0]) | bare)
+    assert shop.offers() == {BOTTLE: 20}
+
     shop.follow()
-    shop.send("product.updated", shop.document(wine, wine.variants[0]) | {"price": "20", "price_html": None})
-    assert (shop.offers(), shop.source.asked_at) == ({BOTTLE: 20}, None)
+    shop.send("product.updated", shop.document(wine, wine.variants[0]) | bare)
+    shop.settle()
+    assert shop.offers() == {BOTTLE: 36}
 
 
 def test_one_product_with_a_surcharge_stops_no_webhook_of_another(site):
@@ -262,7 +255,7 @@ def test_a_variation_that_the_list_lacks_waits_for_its_product(site, hidden):
     assert BOTTLE not in shop.offers()
     club.status, club.has_password = "publish", False
     shop.report_product(club)
-    shop.settle()  # we know no rate of VAT for it, so that webhook makes us read the list
+    shop.settle()
     assert shop.offers()[BOTTLE] == 18
 
 
@@ -294,6 +287,8 @@ def test_a_variation_of_a_scheduled_product_stays_once_the_list_has_it(site):
     later.status = "publish"
     shop.check()
     put_on_sale(shop, later, 12)
+    assert shop.offers()[BOTTLE] == 15
+    shop.settle()
     assert shop.offers()[BOTTLE] == 12
 
 
@@ -312,13 +307,9 @@ def test_variations_end_and_return_with_their_shared_stock_unless_they_have_thei
 
 def test_the_list_ends_a_product_that_only_a_webhook_has_brought(site):
     shop = WooCommerceShop(site, [simple(11, 2, 25)])
-    shop.follow()
-    unlisted = simple(12, 1, 10)
-    untaxed = {"tax_status": "none"}  # any other new product would wait for the list
-    shop.send("product.updated", shop.document(unlisted, unlisted.variants[0]) | untaxed)
+    shop.report_product(simple(12, 1, 10))
     assert BOTTLE in shop.offers()
-    shop.pass_minutes(15)
-    shop.check()
+    shop.follow()
     assert BOTTLE not in shop.offers()
 
 

@@ -96,7 +96,7 @@ class TestInAShop:
         shop.report_creation(wine)
         wine.year, wine.variants[0].regular = 2020, Decimal(25)
         shop.report_creation(wine)
-        assert shop.offers() == {ShopWine(1, 1500, 2020): 46}
+        assert shop.offers() == {}
         shop.settle()
         shop.report_product(wine)
         assert shop.offers() == shop.best_prices()

@@ -100,12 +100,13 @@ def test_a_copy_changes_no_offer_and_its_address_is_on_the_shops_page(site, clie
 @with_database
 def test_a_webhook_counts_if_it_names_the_shop_or_nobody_or_we_no_longer_follow_the_shop(site):
     shop = followed(site, tax_factor="1.2")
-    shop.report_product(shop.products[0])  # it displays the list's price, which tells us the rate of VAT
     reprice(shop, 20)
+    shop.settle()
     assert shop.offers() == {BOTTLE: 24}
 
     shop.address = None
     reprice(shop, 25)
+    shop.settle()
     assert shop.offers() == {BOTTLE: 30}
 
     shop.address = "https://moved.example/"
@@ -152,13 +153,13 @@ def test_a_busy_copy_causes_few_readings_and_delays_none_that_the_shop_needs(sit
     shop.has_location = False
     reprice(shop, 20)
     shop.settle()
-    assert (shop.offers(), count_readings()) == ({BOTTLE: 24}, before + 2)
+    assert (shop.offers(), count_readings()) == ({BOTTLE: 24}, before + 1)
 
     CatalogueSettings.objects.update(rows=1_200)
     shop.pass_minutes(30)
-    assert count_readings() == before + 2
+    assert count_readings() == before + 1
     shop.pass_minutes(5)
-    assert count_readings() == before + 3
+    assert count_readings() == before + 2
 
 
 @with_database

@@ -20,6 +20,8 @@ def answer_woocommerce(shop: Shop, path: str, query: Mapping[str, str]) -> Answe
     if not 1 <= per_page <= WOOCOMMERCE_PAGE_LIMIT:
         return to_json({"code": "rest_invalid_param", "message": "Invalid parameter(s): per_page"}, 400)
     products = list(_variations(shop) if query.get("type") == "variation" else _woocommerce_products(shop))
+    if included := query.get("include"):
+        products = [product for product in products if str(product["id"]) in included.split(",")]
     headers = {"X-WP-Total": str(len(products)), "X-WP-TotalPages": str(-(-len(products) // per_page))}
     return to_json(products[per_page * (page - 1) : per_page * page], headers=headers)
 

@@ -1,0 +1,37 @@
+"""Records what a WooCommerce shop has answered for single products, in the way of the rows of its whole list."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from pricing.following.shops.woocommerce.single_products import ProductAnswer
+from pricing.listings import early_readings, list_waits, recording, shop_products, shown_prices
+from pricing.models import Listing, Merchant
+from pricing.names.listed import ListedPrice
+from pricing.offers.arrivals import is_first_import
+
+
+def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -> None:
+    """Records the prices that answer their waits. Call it in a transaction."""
+    listings = shop_products.find_for_file(merchant, answer.prices, now=now)
+    current = list_waits.drop_lagging(merchant, answer.prices, read_at=answer.read_at)
+    prices = shown_prices.settle_file(merchant, current, listings).prices
+
+    has_arrivals = not is_first_import(merchant, new_offers=len(prices), now=now)
+    recording.record_prices(merchant=merchant, prices=prices, has_arrivals=has_arrivals, attributes={}, now=now)
+    _mark_as_listed(merchant, prices)
+
+    list_waits.finish_request(merchant, answer.asked, rows=answer.prices, listings=listings, read_at=answer.read_at)
+    if _lacks_offer(merchant, answer):
+        early_readings.ask_for_list(merchant, now=now)
+
+
+def _mark_as_listed(merchant: Merchant, prices: Sequence[ListedPrice]) -> None:
+    listings = Listing.objects.filter(merchant=merchant, source_id__any_of=[price.source_id for price in prices])
+    listings.update(in_file=True, missing_since=None)
+
+
+def _lacks_offer(merchant: Merchant, answer: ProductAnswer) -> bool:
+    """Returns whether a product that we offer is missing. Only the whole list can tell that it has gone."""
+    return shop_products.by_system_id(merchant.pk, answer.missing).filter(price__isnull=False).exists()

@@ -1,0 +1,14 @@
+"""Lets us ask a WooCommerce shop for single products, at a pace of its own."""
+
+from django.db import migrations, models
+
+
+class Migration(migrations.Migration):
+    dependencies = [("pricing", "0082_discounts")]
+
+    operations = [
+        migrations.AddField("listwait", "asked_at", models.DateTimeField(null=True)),
+        migrations.AddField("listwait", "outdated", models.JSONField(default=list, db_default=[])),
+        migrations.AddField("pricesource", "products_due_at", models.DateTimeField(null=True, editable=False)),
+        migrations.AddField("pricesource", "products_paced_until", models.DateTimeField(null=True, editable=False)),
+    ]
