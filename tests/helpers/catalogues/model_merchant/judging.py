@@ -1,6 +1,6 @@
 """Reads a list of the model merchant, answers our questions as the merchant would, and finds what we got wrong."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from random import Random
 
 from pricing.catalogues.readers.options import FileSettings
@@ -9,7 +9,7 @@ from pricing.catalogues.row_interpreter import interpret
 from pricing.money.number_format import NumberColumn
 from pricing.names.listed import ListedPrice
 from pricing.names.matching import describe_listing
-from tests.helpers.catalogues.model_merchant.layouts import ListLayout, choose_layout
+from tests.helpers.catalogues.model_merchant.layouts import PLAIN, ListLayout, choose_layout
 from tests.helpers.catalogues.model_merchant.writing import WrittenList, WrittenRow, write_list
 from tests.helpers.catalogues.reading import NOW, Taken, take
 
@@ -46,6 +46,10 @@ def judge(seed: int) -> Verdict:
         verdict.was_asked = True
         if layout.is_clear:
             verdict.needless_questions += taken.questions
+    if layout.prices in PLAIN:  # a known sender's list is imported before the answer too
+        unanswered = written if layout.says_what_is_sold else _let_cases_wait(written)
+        _judge_rows(unanswered, taken, verdict)
+    if taken.questions or layout.prices in PLAIN:
         taken = take(written.data, chosen_columns={taken.sheets[0].name: written.answers}, **SETTINGS)
 
     if taken.fault or taken.questions:
@@ -53,6 +57,14 @@ def judge(seed: int) -> Verdict:
     else:
         _judge_rows(written, taken, verdict)
     return verdict
+
+
+def _let_cases_wait(written: WrittenList) -> WrittenList:
+    """Returns the list as we may read it while nobody has said what its prices are for."""
+    rows = {}
+    for line, row in written.rows.items():
+        rows[line] = row._replace(is_readable=row.is_readable and row.stock.count == 1)
+    return replace(written, rows=rows)
 
 
 def _judge_rows(written: WrittenList, taken: Taken, verdict: Verdict) -> None:

@@ -45,6 +45,7 @@ class ListLayout:
 
     `times` stands between count and size, and `after_count` follows a count in a column of its own.
     With `names_only_other_units`, the next column is empty for the sizes that are in `unit`.
+    A list that `is_long` has single bottles, and only a few rows with a case or a stray unit.
     """
 
     language: str
@@ -68,12 +69,20 @@ class ListLayout:
     has_point_after_unit: bool
     names_only_other_units: bool
     further_columns: tuple[str, ...]
+    is_long: bool
 
     @property
     def is_clear(self) -> bool:
-        """Returns whether a person could read the list without asking its merchant."""
-        may_be_for_case = self.prices in PLAIN and self.sizes not in WITHOUT_CASES
+        """Returns whether a person could read the list, or all but a few rows, without asking its merchant."""
+        has_many_cases = self.sizes not in WITHOUT_CASES and not self.is_long
+        may_be_for_case = self.prices in PLAIN and has_many_cases
         return not (may_be_for_case or self.has_past_price)
+
+    @property
+    def says_what_is_sold(self) -> bool:
+        """Returns whether each case has a size such as `6 x 75cl`, which needs no answer."""
+        is_size = self.sizes in (Sizes.BOTH_UNDER_SIZE, Sizes.BOTH_IN_NAME)
+        return is_size and self.unit_in == "cell" and self.times != "/" and not self.has_size_names
 
 
 def choose_layout(random: Random) -> ListLayout:
@@ -104,6 +113,7 @@ def choose_layout(random: Random) -> ListLayout:
         has_point_after_unit=sizes in IN_OWN_COLUMN and unit_in == "cell" and random.random() < 0.5,
         names_only_other_units=unit_in == "next column" and random.random() < 0.5,
         further_columns=tuple(name for name in FURTHER_COLUMNS if random.random() < 0.3),
+        is_long=random.random() < (0.6 if prices in PLAIN else 0.2),
     )
 
 
@@ -118,9 +128,9 @@ def _choose_place_of_unit(sizes: Sizes, random: Random) -> str:
 
 
 def _list_honest_prices(sizes: Sizes, *, says_what_is_sold: bool) -> list[Prices]:
-    """Leaves out what would mislead a person too. By the manual, a plain price beside `6 x 75cl` is for all six."""
+    """Leaves out what would mislead a person too. By the manual, the size `6 x 75cl` has the price of all six."""
     if sizes in WITHOUT_CASES:
         return [Prices.BOTTLE, Prices.BOTTLE_BY_TITLE, Prices.PLAIN_FOR_BOTTLE]
-    if sizes in IN_ONE_CELL and says_what_is_sold:
+    if sizes in IN_ONE_CELL and sizes is not Sizes.BOTH_UNDER_PACK and says_what_is_sold:
         return [prices for prices in Prices if prices is not Prices.PLAIN_FOR_BOTTLE]
     return list(Prices)

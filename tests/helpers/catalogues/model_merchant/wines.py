@@ -46,6 +46,19 @@ WITHOUT_UNITS = {
     },
     "l": {},
 }
+# The same for a long list without any units. Among centilitres, the Tokaji looks like five litres.
+STRAYS = {
+    "cl": {
+        "375": Stock("Château Ambrecourt Sauternes", 2011, 375, 1, Decimal("44.00")),
+        "500": Stock("Halmos Tokaji Aszu", 2017, 500, 1, Decimal("45.00")),
+    },
+    "ml": {"75": Stock("Aldana Malbec", 2015, 750, 1, Decimal("58.00"))},
+    "l": {"375": Stock("Château Ambrecourt Sauternes", 2011, 375, 1, Decimal("44.00"))},
+}
+TWO_SIZES = ("500", "1500")  # numbers that are a bottle both in millilitres and in centilitres
+# These make a list long.
+OLD_VINTAGES = tuple(Stock("Marten Rioja Gran Reserva", year, 750, 1, Decimal("85.00")) for year in range(1970, 2010))
+BOXES = ("({}er Holzkiste)", "(OWC {})", "(Case of {})", "({}-bottle pack)")
 # Two releases are two wines.
 RELEASES = {
     2012: Stock("Duval Champagne Brut", None, 750, 6, Decimal("72.00")),

@@ -8,7 +8,15 @@ from random import Random
 from typing import NamedTuple
 
 from tests.helpers.catalogues.model_merchant import wines
-from tests.helpers.catalogues.model_merchant.layouts import FOR_CASE, IN_ONE_CELL, ListLayout, Prices, Sizes
+from tests.helpers.catalogues.model_merchant.layouts import (
+    FOR_CASE,
+    IN_ONE_CELL,
+    IN_OWN_COLUMN,
+    WITHOUT_CASES,
+    ListLayout,
+    Prices,
+    Sizes,
+)
 from tests.helpers.catalogues.model_merchant.wines import Stock
 from tests.helpers.tables import workbooks
 
@@ -47,7 +55,10 @@ Cell = str | int | Decimal
 
 
 class WrittenRow(NamedTuple):
-    """`release` tells two releases of a non-vintage wine apart. `bare_size` stands in place of the usual size."""
+    """`release` tells two releases of a non-vintage wine apart. `bare_size` stands in place of the usual size.
+
+    A row that is not `is_readable` may go without an offer, but must not get a false one.
+    """
 
     stock: Stock
     remark: str = ""
@@ -86,7 +97,8 @@ def write_list(layout: ListLayout, random: Random) -> WrittenList:
             heading = _write_volume(row.stock.size_ml, layout)
             lines.append([heading])
         lines.append([own_cells[column] for column in columns])
-        by_line[len(lines)] = row
+        is_readable = row.is_readable and not _has_two_sizes(own_cells, layout)
+        by_line[len(lines)] = row._replace(is_readable=is_readable)
     return WrittenList(_write_file(lines, layout), by_line, _list_answers(layout))
 
 
@@ -109,11 +121,42 @@ def _choose_rows(layout: ListLayout, random: Random) -> list[WrittenRow]:
     if layout.forgets_units:
         without_units = wines.WITHOUT_UNITS[layout.unit]
         rows += [WrittenRow(each, is_readable=False, bare_size=size) for size, each in without_units.items()]
+    if layout.is_long:
+        rows = _lengthen(rows, layout, random)
 
     random.shuffle(rows)
     if layout.sizes is Sizes.HEADING_ALONE:
         rows.sort(key=lambda row: row.stock.size_ml)
     return rows
+
+
+def _lengthen(rows: list[WrittenRow], layout: ListLayout, random: Random) -> list[WrittenRow]:
+    """Makes all rows single bottles, and adds many more. Then adds the odd rows: two cases, and stray units."""
+    rows = [row._replace(stock=row.stock._replace(count=1)) for row in rows]
+    rows += map(WrittenRow, wines.OLD_VINTAGES)
+
+    if layout.sizes in WITHOUT_CASES:  # only the name can say that there is a case
+        for each in random.sample(wines.BOTTLES, 2):
+            box = random.choice(wines.BOXES).format(each.count)
+            rows.append(WrittenRow(each._replace(vintage=2005), box))
+    else:
+        for each in random.sample([*wines.BOTTLES, *wines.OTHER_SIZES[:2]], 2):
+            rows.append(WrittenRow(each._replace(vintage=2005)))
+
+    if layout.sizes in IN_OWN_COLUMN and layout.unit_in == "nowhere":
+        for size, each in wines.STRAYS[layout.unit].items():
+            rows.append(WrittenRow(each, bare_size=size))
+    return rows
+
+
+def _has_two_sizes(cells: dict[str, Cell], layout: ListLayout) -> bool:
+    """Returns whether the size is a number such as `500`, in a column that may be in centilitres."""
+    if layout.unit_in in ("cell", "header"):
+        return False
+    if layout.unit_in == "nowhere" and layout.unit != "cl":
+        return False
+    size = cells.get("size") or cells.get("pack") or cells.get("unknown") or ""
+    return str(size).rpartition(layout.times)[2] in wines.TWO_SIZES
 
 
 def _write_row(row: WrittenRow, number: int, layout: ListLayout, random: Random) -> dict[str, Cell]:
@@ -147,8 +190,10 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
     size_ml, count = row.stock.size_ml, row.stock.count
     unit = _choose_unit(size_ml, layout, random)
     size = number = _write_volume(size_ml, replace(layout, unit=unit))
-    if not row.is_readable:
-        size = row.bare_size or UNREADABLE_SIZE
+    if row.bare_size:
+        size = row.bare_size
+    elif not row.is_readable:
+        size = UNREADABLE_SIZE
     elif layout.has_size_names and size_ml in SIZE_NAMES:
         is_in_name = layout.sizes is Sizes.NAME_AND_COLUMN
         size = SIZE_NAMES[size_ml][0] if is_in_name else random.choice(SIZE_NAMES[size_ml])
