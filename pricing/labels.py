@@ -104,6 +104,10 @@ CASE_ROWS = (
     "Rows that name a case: {count}. We read each price as that of the whole case. If it is for one bottle, the column"
     " must be used as “Price per bottle”."
 )
+BOTTLE_OR_WHOLE_CASE = (
+    "The price may be for one bottle or for the case. Write a case that you sell as the size 6 x 75cl, name the column"
+    " “Price per bottle”, or answer once under “Choose columns” in the admin."
+)
 EXAMPLE_CASE = "The row names a case: “{cell}”."
 EXAMPLE_CHEAPEST = "The cheapest."
 EXAMPLE_DEAREST = "The dearest."

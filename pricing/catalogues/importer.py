@@ -345,7 +345,9 @@ def _unmatched_problems(file: CatalogueFile, skipped: Sequence[ChangedRow]) -> l
 
 def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
     """Ends the missing lots of wines that the file still has, whatever the settings say about missing wines."""
-    gone = [] if file.late or file.is_partial else staging.find_gone_lots(file.stage, file.merchant_id)
+    if file.late or file.is_partial:
+        return
+    gone = staging.find_gone_lots(file.stage, file.merchant_id, is_read_anew=file.is_read_anew)
     _withdraw(file, gone, ABSENT_REASON, now)
 
 

@@ -9,7 +9,7 @@ from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.catalogues import example_offers
 from pricing.catalogues.example_offers import ShownOffer
-from pricing.catalogues.readers.case_rows import MAX_FEW_CASES
+from pricing.catalogues.readers.case_examples import MAX_COUNTED
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import Format
 from pricing.tables.columns import Column
@@ -104,8 +104,8 @@ def _warnings(sheet: Mapping[str, Any]) -> Iterator[str]:
     if sheet["skipped"]:
         return
     cases = sheet.get("cases", 0)
-    if cases > MAX_FEW_CASES:
-        yield labels.CASE_ROWS.format(count=f"over {MAX_FEW_CASES}")
+    if cases > MAX_COUNTED:
+        yield labels.CASE_ROWS.format(count=f"over {MAX_COUNTED}")
     elif cases:
         yield labels.CASE_ROWS.format(count=cases)
 

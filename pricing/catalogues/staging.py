@@ -41,7 +41,7 @@ WHERE l.merchant_id = %(merchant)s AND (l.in_file OR %(is_whole_shop)s AND l.sys
 """
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
 # readers/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or with its
-# ditto mark.
+# ditto mark. After an upgrade, also those whose row has become unclear, and has another ID for that reason.
 GONE_LOTS = """
 SELECT l.source_id FROM pricing_listing l
 WHERE l.merchant_id = %(merchant)s AND l.in_file
@@ -53,7 +53,11 @@ WHERE l.merchant_id = %(merchant)s AND l.in_file
            SELECT FROM pricing_listing other JOIN {table} s ON s.source_id = other.source_id AND s.n > 0
            WHERE other.wine_id = l.wine_id AND other.merchant_id || '' = l.merchant_id
              AND (other.terms = l.terms OR other.price = l.price)
-             AND (l.source_id LIKE %(derived)s OR other.source_id LIKE %(derived)s)))
+             AND (l.source_id LIKE %(derived)s OR other.source_id LIKE %(derived)s))
+       OR %(is_read_anew)s AND l.source_id LIKE %(derived)s AND (l.title, l.producer, coalesce(l.vintage, 0)) IN (
+           SELECT other.title, other.producer, coalesce(other.vintage, 0)
+           FROM {table} s JOIN pricing_listing other ON other.source_id = s.source_id
+           WHERE s.unclear <> '' AND other.merchant_id = %(merchant)s))
 ORDER BY l.source_id
 """
 # Rows whose title and vintage the last file had in a row that this one lacks.
@@ -170,9 +174,10 @@ def add_absent(table: str, merchant_id: str, *, after: int, is_whole_shop: bool 
     return execute(_sql(ADD_ABSENT, table), {"merchant": merchant_id, "after": after, "is_whole_shop": is_whole_shop})
 
 
-def find_gone_lots(table: str, merchant_id: str) -> list[str]:
+def find_gone_lots(table: str, merchant_id: str, *, is_read_anew: bool) -> list[str]:
     derived = f"{DERIVED_ID_PREFIX}%"
-    parameters = {"merchant": merchant_id, "derived": derived, "lot": f"{derived}/%", "ditto": DITTO_MARK}
+    patterns = {"derived": derived, "lot": f"{derived}/%", "ditto": DITTO_MARK}
+    parameters = {"merchant": merchant_id, "is_read_anew": is_read_anew, **patterns}
     return [source_id for (source_id,) in fetch_tuples(_sql(GONE_LOTS, table), parameters)]
 
 

@@ -14,12 +14,11 @@ from pricing.catalogues.readers.packs import (
     is_pack,
     names_pack,
     read_count,
-    try_find_packing,
     try_read_packing,
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_cells import SizeCells, complete_title, names_usual_unit, spell_magnum, split_count
-from pricing.names.bottle_sizes import BOTTLE_OR_CASE, COUNT_MISSING
+from pricing.catalogues.readers.size_cells import SizeCells, complete_title
+from pricing.names.bottle_sizes import COUNT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
 from pricing.tables.columns import Column
@@ -45,36 +44,22 @@ class ColumnSample(NamedTuple):
 
 
 class BottleColumns:
-    """Reads the rows of one sheet.
-
-    `is_answered`: a person or a header has said that a plain price is for all bottles of its row.
-    `completes_titles`: the names are a merchant's own, and may end like “6x75”.
-    """
+    """Reads the rows of one sheet. `completes_titles`: the names are a merchant's own, and may end like “6x75”."""
 
     def __init__(
-        self,
-        *,
-        size: ColumnSample,
-        pack: ColumnSample,
-        price_per: ColumnSample,
-        is_answered: bool,
-        completes_titles: bool,
+        self, *, size: ColumnSample, pack: ColumnSample, price_per: ColumnSample, completes_titles: bool
     ) -> None:
         self._sizes = SizeCells(size.column.unit, size.cells)
         self._packs = SizeCells(pack.column.unit, pack.cells)
         self._price_units = SizeCells("", price_per.cells)
-        self._is_answered, self._completes_titles = is_answered, completes_titles
+        self._completes_titles = completes_titles
         self._combine = lru_cache(CACHED_COMBINATIONS)(self._combine_cells)
 
-    def read(
-        self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str, after_size: str
-    ) -> tuple[str, Bottles]:
-        """Returns the row's title, with a unit after its size, and its bottles. `after_size` is the next cell."""
-        if self._sizes.has_unusual_unit(cells.size):
-            cells = _keep_confirmed_size(cells, title, after_size)
+    def read(self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str) -> tuple[str, Bottles]:
+        """Returns the row's title, with a unit after its size, and its bottles."""
         bottles = self._combine(cells, unit)
         if self._completes_titles:
-            title, bottles = self._add_title(title, bottles, unit)
+            title, bottles = _add_title(title, bottles)
         if unit.per in (PER_BOTTLE, PER_ITEM):
             return title, bottles
         if measure:
@@ -95,7 +80,7 @@ class BottleColumns:
         if unit.per == PER_BOTTLE or (unit.per == PER_ITEM and not in_size.is_case):
             return bottles._replace(pack="")
         if unit.per == PER_ITEM:
-            return self._doubt_case(bottles, unit) if split_count(cells.size) else bottles
+            return bottles
 
         if unit.per == PER_CASE and read_unit_cell(cells.price_per).pack:
             bottles = _add_count(bottles, Bottles(pack=unit.pack))
@@ -103,38 +88,14 @@ class BottleColumns:
             bottles = _add_count(bottles, in_pack)
         elif unit.per == PER_CASE and not _has_count(bottles):
             bottles = bottles._replace(pack=unit.pack)  # that of a title, a heading or the name of the price
-
-        is_terse = split_count(cells.size) or split_count(cells.pack)
-        return self._doubt_case(bottles, unit) if is_terse and bottles.is_case else bottles
-
-    def _add_title(self, title: str, bottles: Bottles, unit: PriceUnit) -> tuple[str, Bottles]:
-        title, in_title = complete_title(title)
-        if in_title is None:
-            return title, bottles
-        if in_title.unclear and not bottles.size:
-            return title, bottles._replace(unclear=in_title.unclear)
-        if in_title.is_case and not bottles.is_case:
-            return title, self._doubt_case(bottles, unit)
-        return title, bottles
-
-    def _doubt_case(self, bottles: Bottles, unit: PriceUnit) -> Bottles:
-        """Holds back a case such as `12/750` unless we know what its price is for. It may be how bottles are packed."""
-        is_known = unit.per in (PER_BOTTLE, PER_CASE) or (self._is_answered and not unit.per)
-        is_unreadable = bottles.unclear or (bottles.size and _read_volume(bottles) is None)
-        if is_known or is_unreadable:
-            return bottles
-        return bottles._replace(unclear=BOTTLE_OR_CASE)
+        return bottles
 
 
-def _keep_confirmed_size(cells: BottleCells, title: str, after_size: str) -> BottleCells:
-    """Lets a number keep its usual unit if the title, heading or next cell agrees: `1500` with “Magnum” or `ml`."""
-    usual = try_read_packing(cells.size)
-    if usual is None:
-        return cells
-    named = try_find_packing(spell_magnum(title)) or try_read_packing(cells.section_size)
-    if (named and named.size_ml == usual.size_ml) or names_usual_unit(after_size, cells.size):
-        return cells._replace(size=f"{usual.size_ml} ml")
-    return cells
+def _add_title(title: str, bottles: Bottles) -> tuple[str, Bottles]:
+    title, in_title = complete_title(title)
+    if in_title and in_title.unclear and not bottles.size:
+        return title, bottles._replace(unclear=in_title.unclear)
+    return title, bottles
 
 
 def _choose_size(in_cells: Sequence[Bottles], section_size: str) -> Bottles:

@@ -1,103 +1,106 @@
-"""Finds the rows of a price list whose price may be for one bottle or for the case that the row names. Pure.
+"""Holds back the rows of a price list whose price may be for one bottle or for the case that the row names. Pure.
 
-Some merchants mean the whole case by “Talbot (OWC 6)”, and others only say what the bottle comes in.
+Some merchants mean the whole case by “Talbot (OWC 6)” or `12/750`, and others only say what the bottle comes in.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
+from pricing import labels
+from pricing.catalogues.readers.case_wording import CaseWording, classify_pack, classify_size, classify_text
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import is_pack
 from pricing.catalogues.readers.prices import estimate_amount
-from pricing.catalogues.readers.row_details import read_details
-from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow
+from pricing.catalogues.readers.row_details import read_details, read_details_per_bottle
+from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.readers.size_cells import split_count
-from pricing.names.bottle_sizes import BOTTLE_OR_CASE, may_name_case
+from pricing.names.bottle_sizes import may_name_case
 from pricing.names.products import is_wine
+from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import read_name
 
-# So many cases are few, if the list has this many rows for each. The report then names them, and we do not ask.
+# So many cases are few, if the list has this many rows for each. They wait without a question.
 MAX_FEW_CASES = 50
 ROWS_PER_CASE = 20
 SOLD_TOGETHER = ("multipack", "bottle quantity", "sell unit")  # names of packs that the price is for
-_COUNT_AND_SIZE = re.compile(r"[0-9]\s*[x×*/]\s*[0-9]", re.IGNORECASE)
-# “6 x 75cl” says what is sold. Wholesalers write “12/750ml” or “12 x 0.75” for how the bottles are packed.
-_COUNT_TIMES_SIZE = re.compile(r"[0-9]\s*[x×*]\s*[0-9][0-9.,]*\s*[a-z]", re.IGNORECASE)
 
 
 class CaseRows:
-    """Give it each row for which no header, heading or cell says what its price is for.
+    """Checks the rows of one sheet.
 
-    `rows` then has those that would be another offer with a price per bottle, up to one more than a few. `place` and
-    `cell` say where the first of them names its case. `has_held_rows`: some rows get no offer until we know.
+    `waiting` then has the wines that an answer would give an offer, up to one more than a few. `column` and `cell` say
+    where the first of them names its case. A format that `is_documented` has its own rule for what a price is for.
     """
 
-    def __init__(self, *, title: Column, size: Column, pack: Column) -> None:
+    def __init__(self, *, title: Column, size: Column, pack: Column, is_answered: bool, is_documented: bool) -> None:
         self._title, self._size, self._pack = title, size, pack
-        self.rows: list[RawRow] = []
-        self.place, self.cell = 0, ""
-        self.has_held_rows = False
+        self._is_answered, self._is_documented = is_answered, is_documented
+        pack_name = read_name(pack.name).whole
+        self._is_pack_sold = any(together in pack_name for together in SOLD_TOGETHER)
+        self._is_pack_named = kinds.PACK.rank(pack_name) is not None
+        self.waiting: list[RawRow] = []
+        self.column, self.cell = title, ""
 
-    def add(self, row: RawRow, cells: Sequence[str]) -> None:
-        if row.unclear == BOTTLE_OR_CASE:
-            self._add_held(row, cells)
-            return
-        if len(self.rows) > MAX_FEW_CASES:
-            return
-        column = self._find_doubtful_column(cells)
-        if column is None or not _depends_on_unit(row):
-            return
-        if not self.cell:
-            self.place, self.cell = column.place, cells[column.place]
-        self.rows.append(row)
+    def check(self, row: RawRow, cells: Sequence[str], *, name: str, section_size: str, per: str) -> RawRow:
+        """Returns the row, marked as unclear if we would divide a price that may be for one bottle.
+
+        `name` is the row's title as its merchant wrote it. `per` is "" unless a cell says something vague about the
+        price, such as “Each”. No answer about the price's column overrides such a cell.
+        """
+        if self._is_answered and not per:
+            return row
+        column = self._find_doubtful_column(name, cells[self._size.place] or section_size, cells[self._pack.place])
+        if column is None:
+            return row
+
+        details = read_details(row)
+        if not details.unclear:
+            if not details.terms.is_case or read_details_per_bottle(row).terms.is_case:  # a bottle, or a mixed case
+                return row
+            row = row._replace(unclear=labels.BOTTLE_OR_WHOLE_CASE)
+
+        may_ask = not (per or self._is_documented)
+        if may_ask and len(self.waiting) <= MAX_FEW_CASES and _waits_for_answer(row):
+            if not self.waiting:
+                self.column = column
+                self.cell = name if column is self._title else cells[column.place]
+            self.waiting.append(row)
+        return row
 
     def are_few(self, all_rows: int) -> bool:
-        return len(self.rows) <= min(MAX_FEW_CASES, all_rows / ROWS_PER_CASE)
+        return len(self.waiting) <= min(MAX_FEW_CASES, all_rows / ROWS_PER_CASE)
 
     def list_examples(self, all_rows: int) -> list[RawRow]:
         """Returns the rows that the report shows: all if they are few, or else the first."""
-        return self.rows if self.are_few(all_rows) else self.rows[:1]
+        return self.waiting if self.are_few(all_rows) else self.waiting[:1]
 
-    def _add_held(self, row: RawRow, cells: Sequence[str]) -> None:
-        if self.has_held_rows or not _depends_on_unit(row):
-            return
-        column = next((each for each in (self._size, self._pack) if split_count(cells[each.place])), self._title)
-        self.place, self.cell = column.place, cells[column.place]
-        self.has_held_rows = True
-
-    def _find_doubtful_column(self, cells: Sequence[str]) -> Column | None:
+    def _find_doubtful_column(self, name: str, size: str, pack: str) -> Column | None:
         """Returns the column in which the row may name a case, unless its cells say that this case is what is sold."""
-        title, size, pack = cells[self._title.place], cells[self._size.place], cells[self._pack.place]
-        if _COUNT_TIMES_SIZE.search(size):  # “6 x 75cl”
+        in_size = classify_size(size)
+        has_pack = pack not in ("", "1")
+        if in_size is CaseWording.SOLD:  # “6 x 75cl”
             return None
-        if is_pack(size):
-            if _COUNT_AND_SIZE.search(size):  # “12/750ml”
-                return self._size
-            if self._size.evidence is Evidence.CELLS:  # “Comes in” above “OWC 12”
-                return self._size
-            return None  # “Size” above “Case of 6”
-
-        if pack not in ("", "1"):
-            if self._pack.evidence is Evidence.CHOICE or is_sold_together(self._pack):  # “Multipack” above 6
-                return None
-            if _COUNT_TIMES_SIZE.search(pack):  # “Unit” above “6 x 75cl”
-                return None
-            return self._pack  # “Comes in” above “OWC 12”, beside a size
-
-        if not may_name_case(title):
+        if has_pack and self._is_pack_sold:  # “Multipack” above 6
             return None
-        if not size and _COUNT_TIMES_SIZE.search(title):  # “Talbot 6 x 75cl”, where the name has the only size
+        if self._is_documented and not (split_count(size) or split_count(pack)):
+            return None
+
+        if in_size is CaseWording.PACKED:  # “12/750”
+            return self._size
+        if has_pack:
+            is_sold = classify_pack(pack) is CaseWording.SOLD and not self._is_pack_named  # “Unit” above “6 x 75cl”
+            return None if is_sold else self._pack
+        if in_size and is_pack(size):
+            is_sold = self._size.evidence is not Evidence.CELLS  # “Size” above “Case of 6”, but not “Comes in”
+            return None if is_sold else self._size
+
+        if not may_name_case(name):
+            return None
+        if not size and classify_text(name) is CaseWording.SOLD:  # “Talbot 6 x 75cl”, where the name has the only size
             return None
         return self._title  # “Talbot (OWC 6)”
-
-
-def is_sold_together(pack: Column) -> bool:
-    """Returns whether the name of a column says that the price is for all its bottles."""
-    name = read_name(pack.name).whole
-    return any(together in name for together in SOLD_TOGETHER)
 
 
 def is_unit_chosen(price: Column, settings: FileSettings) -> bool:
@@ -107,12 +110,9 @@ def is_unit_chosen(price: Column, settings: FileSettings) -> bool:
     return price.evidence is Evidence.CHOICE
 
 
-def _depends_on_unit(row: RawRow) -> bool:
-    """Returns whether a price per bottle would give the row another offer, or would give it one at last."""
+def _waits_for_answer(row: RawRow) -> bool:
+    """Returns whether a row without an offer is a wine that a price per bottle would give one."""
     if not estimate_amount(row.price):
         return False
-    as_read = read_details(row)
-    if not (as_read.terms.is_case or as_read.unclear):
-        return False
-    as_bottle = read_details(row._replace(price_per=PER_BOTTLE, pack="", unclear=""))
+    as_bottle = read_details_per_bottle(row)
     return not (as_bottle.terms.is_case or as_bottle.unclear) and is_wine(as_bottle) is not False

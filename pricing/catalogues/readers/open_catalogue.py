@@ -107,8 +107,7 @@ class Catalogue:
             yield from self._read_sheet(builder, report)
             questions += self._ask_about_sheet(builder, report, rows_before, repeated_before)
         finally:  # the rows before an error may be imported
-            if all(question.place != builder.pack_place for question in questions):  # it would be the same question
-                questions += ask_about_unit(builder.cases, layout, settings, rows=report.rows)
+            questions += ask_about_unit(builder.cases, builder.price, rows=report.rows)
             questions += ask_about_kept(guessed, kept)
             questions += ask_about_lookalikes(layout, builder.lookalikes.by_place)
             for question in questions:
@@ -132,7 +131,7 @@ class Catalogue:
             yield from self._number_on(rows, report) if report.name else rows
         finally:
             report.rows, report.headings = duplicates.rows - rows_before, builder.headings
-            report.cases = len(builder.cases.rows)
+            report.cases = builder.case_examples.count if builder.is_unit_chosen else 0
             doubted = builder.cases.list_examples(report.rows)
             report.examples = examples.pick(also=doubted, cases=builder.case_examples.list_all())
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from pricing.catalogues.readers.packs import is_pack, try_find_packing, try_read_packing
 from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow
-from pricing.names.bottle_sizes import may_name_case
+from pricing.names.bottle_sizes import UNIT_MISSING, may_name_case
 from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.products import is_mixed_case
 
@@ -20,6 +20,12 @@ def read_details(row: RawRow) -> ListingDetails:
     if is_per_bottle and is_mixed_case(details) and title_names_case(row.title):
         return _read(row, is_per_bottle=False)
     return details
+
+
+def read_details_per_bottle(row: RawRow) -> ListingDetails:
+    """Returns the product that the row would be if its price were for one bottle."""
+    unclear = row.unclear if row.unclear == UNIT_MISSING else ""  # the bottle's size stays in doubt
+    return read_details(row._replace(price_per=PER_BOTTLE, pack="", unclear=unclear))
 
 
 def count_bottles(row: RawRow) -> int:

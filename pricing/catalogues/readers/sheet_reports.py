@@ -31,8 +31,8 @@ class ColumnReport:
 class SheetReport:
     """`skipped` is why the sheet was not read. Rows are numbered through the whole file, after `lines_before`.
 
-    `waits`: the file is not imported until the `questions` are answered. `cases` counts the rows whose price we
-    took for that of a case that they merely name, as far as case_rows.py collects them.
+    `waits`: the file is not imported until the `questions` are answered. `cases` counts the rows that name a case,
+    as far as case_examples.py does, if a person has said that their prices are for the whole case.
     """
 
     name: str

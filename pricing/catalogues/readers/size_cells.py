@@ -57,13 +57,7 @@ class SizeCells:
         numbers = [number for size in sizes if (number := _find_bare_number(size))]
         written_units = [written for size in sizes if (written := find_written_unit(size))]
         self._units = ColumnUnits(numbers, written_units)
-        bare = [] if unit else filter(_NUMBER.fullmatch, set(cells))
-        self._unusual = {number for number in bare if self._units.find(number) != find_usual_unit(number)}
         self._has_sizes = any(map(_has_size, set(cells)))
-
-    def has_unusual_unit(self, cell: str) -> bool:
-        """Returns whether the column's other cells give a bare number another unit than it has alone."""
-        return cell in self._unusual
 
     def read_size(self, cell: str) -> Bottles:
         """Reads a cell of a column for the size."""
@@ -71,7 +65,7 @@ class SizeCells:
             return self._read_one_size(pair.size)._replace(pack=pair.pack)
         if _NUMBER.fullmatch(cell):
             return self._read_one_size(cell)
-        return Bottles(spell_magnum(cell))
+        return Bottles(_spell_magnum(cell))
 
     def read_pack(self, cell: str) -> Bottles:
         """Reads a cell of a column for the bottles in a case. It has a size only if the cell may state one."""
@@ -86,7 +80,7 @@ class SizeCells:
         if _NUMBER.fullmatch(cell) and (count is None or count >= SMALLEST_BARE_SIZE) and try_read_packing(cell):
             return self.read_size(cell)._replace(pack="1")
 
-        cell = spell_magnum(cell)
+        cell = _spell_magnum(cell)
         bottles = read_pack(cell)
         may_be_unknown_size = self._has_sizes and bottles.unclear and is_text(cell) and not read_unit_cell(cell).per
         return bottles._replace(size=cell) if names_size(cell) or may_be_unknown_size else bottles
@@ -95,7 +89,7 @@ class SizeCells:
         """Adds the column's unit to a bare number, unless the number has that unit anyway."""
         number = _find_bare_number(text)
         if not number:
-            return Bottles(spell_magnum(text))
+            return Bottles(_spell_magnum(text))
         unit = self._unit or self._units.find(number)
         if not unit:
             return Bottles(text, unclear=UNIT_MISSING)
@@ -121,12 +115,6 @@ def are_units(cells: Sequence[str]) -> bool:
 def _read_unit(cell: str) -> str:
     name = read_name(cell)
     return "" if name.bare else name.unit
-
-
-def names_usual_unit(cell: str, number: str) -> bool:
-    """Returns whether a cell has the unit that the number has alone, such as `ml` for `500`."""
-    unit = _read_unit(cell)
-    return bool(unit) and unit == find_usual_unit(number)
 
 
 def add_unit(size: str, unit_cell: str) -> str:
@@ -185,5 +173,5 @@ def _find_bare_number(text: str) -> str:
     return number[0]
 
 
-def spell_magnum(text: str) -> str:
+def _spell_magnum(text: str) -> str:
     return _SHORT_MAGNUM.sub("magnum", text)

@@ -1,4 +1,7 @@
-"""Finds the unit of the bare numbers in a column of sizes: beside `75` and `150`, `1500` is 15 litres. Pure."""
+"""Finds the unit of the bare numbers in a column of sizes. Pure.
+
+Beside `75` and `150`, `300` is three litres. But `500` may be half a litre or five litres, so it has no unit.
+"""
 
 from __future__ import annotations
 
@@ -8,37 +11,38 @@ from collections.abc import Iterable
 from pricing.catalogues.readers.packs import try_read_packing
 
 UNITS = ("ml", "cl", "l")
-STRAY_SHARE = 0.1  # of the cells in a number's possible units. A unit with fewer is a slip, not a second unit
+CELLS_PER_STRAY = 10  # a second unit is a slip if it has one cell, or one in so many
 
 
 class ColumnUnits:
-    """The units that a column's numbers prove: `75` can only be centilitres, but `500` and `6` prove nothing.
+    """The units of a column, without stray ones. `75` proves centilitres, but `500` and `6` prove nothing.
 
-    `written` has the units of its other cells. They show that a column mixes units, but change no number's unit.
+    `written` has the units of the cells that state theirs.
     """
 
     def __init__(self, numbers: Iterable[str], written: Iterable[str]) -> None:
         proofs: Counter[str] = Counter()
         for number, count in Counter(numbers).items():
-            possible = _list_possible_units(number)
-            if possible == [find_usual_unit(number)]:
-                proofs[possible[0]] += count
-        self._proven = set(proofs)
-        self._cell_counts = proofs + Counter(written)
+            usual = find_usual_unit(number)
+            if _list_possible_units(number) == [usual]:
+                proofs[usual] += count
+        self._units = _drop_strays(proofs + Counter(written))
+        self._of_numbers = self._units.intersection(proofs)
 
     def find(self, number: str) -> str:
-        """Returns the unit of one of the column's numbers, or "" if it is unclear."""
+        """Returns the unit of a number, or "" if its usual unit and the column's give two bottles, or none."""
         usual = find_usual_unit(number)
-        used = [unit for unit in _list_possible_units(number) if unit in self._cell_counts]
-        others = [unit for unit in used if unit in self._proven and unit != usual]
-        if not others:
+        if usual in self._units:
             return usual
-        if usual in self._cell_counts:  # the column mixes units
-            is_stray = self._cell_counts[usual] < STRAY_SHARE * sum(self._cell_counts[unit] for unit in used)
-            return "" if is_stray else usual
-        if others == ["l"] and usual == "cl":  # 25 beside 0.75 is far more often a small bottle than 25 litres
+
+        likely = self._units | {usual or "l"}  # `5` alone is no size, but it looks like litres
+        units = [unit for unit in _list_possible_units(number) if unit in likely]
+        bottles = {try_read_packing(f"{number} {unit}") for unit in units}
+        if len(bottles) != 1:
             return ""
-        return used[0] if len(used) == 1 else ""
+        if usual:
+            return usual
+        return units[0] if units[0] in self._of_numbers else ""  # `75cl` alone does not make `300` three litres
 
 
 def find_usual_unit(number: str) -> str:
@@ -52,3 +56,10 @@ def find_usual_unit(number: str) -> str:
 def _list_possible_units(number: str) -> list[str]:
     """Returns the units in which the number is the size of a bottle that exists."""
     return [unit for unit in UNITS if try_read_packing(f"{number} {unit}")]
+
+
+def _drop_strays(cell_counts: Counter[str]) -> set[str]:
+    """Returns the commonest unit, and each other one that is no slip."""
+    highest = max(cell_counts.values(), default=0)
+    max_strays = max(1, cell_counts.total() / CELLS_PER_STRAY)
+    return {unit for unit, count in cell_counts.items() if count == highest or count > max_strays}

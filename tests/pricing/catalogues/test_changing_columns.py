@@ -52,7 +52,7 @@ def catalogue():
     return sorted(wine.display_name for wine in Wine.objects.filter(IN_CATALOGUE))
 
 
-BOTTLES = csv("Hollin Barolo,2019,1,70", "Marten Rioja,2019,6,120", head="Name,Vintage,Bottles,Price")
+BOTTLES = csv("Hollin Barolo,2019,1,70", "Marten Rioja,2019,6,120", head="Name,Vintage,Bottles,Case price")
 PLOTS = csv("Falk Riesling,2019,Hasenberg,70", "Falk Riesling,2019,Dellchen,60", head="Name,Vintage,Plot,Price")
 
 
@@ -118,7 +118,7 @@ def test_a_new_column_that_could_make_prices_false_still_stops_a_file(shop):
 )
 def test_a_correction_takes_back_wrong_offers_and_wines(shop, correct, ids, head, rows, wrong, right, expected):
     data = csv(ids[1] + rows[0], ids[2] + rows[1], head=ids[0] + head)
-    file = taken(shop, data, chosen_columns={"": {"x": wrong}})
+    file = taken(shop, data, chosen_columns={"": {"price": "price", "x": wrong}})
     assert (file.status, offers() == expected) == ("done", False)
     correct(file, {f"sheet0-column_{4 if ids[0] else 3}": right})
     assert offers() == expected

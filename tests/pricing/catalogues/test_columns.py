@@ -130,7 +130,7 @@ def test_a_name_is_made_of_producer_appellation_and_cuvee():
         ("Tax included", ("1", "0"), "“Tax included” about tax"),
         ("Duty status", ("B", "P"), "“Duty status” about tax"),
         ("Sold by case", ("yes", "no"), "“Sold by case” about cases"),
-        ("Case config", ("6/750", "6/750"), "of all bottles in “Case config”"),
+        ("Case config", ("6/750", "6/750"), "of the whole case, in a row with “6/750”"),
         ("Case config", ("C6", "C12"), "“Case config” about cases"),
         ("Packaging", ("Wooden case", "Glass"), "“Packaging” about cases"),
         ("Price note", ("per case", "per bottle"), "“Price note” about cases"),

@@ -221,7 +221,8 @@ def test_the_producer_is_a_field_of_its_own_and_part_of_a_derived_id():
 
 def test_the_pack_column_is_added_to_the_size():
     text = "id,name,pack size,size,price\n1,a,6,75cl,600\n2,b,1,75cl,100\n3,c,12,,900\n4,d,,75cl,100\n"
-    assert [size_of(row) for row in whole(text)] == ["6 x 75cl", "75cl", "12 x bottle", "75cl"]
+    rows = whole(text, chosen_columns={"": {"price": "price"}})
+    assert [size_of(row) for row in rows] == ["6 x 75cl", "75cl", "12 x bottle", "75cl"]
 
 
 def test_derived_ids_do_not_depend_on_position_or_price():

@@ -81,6 +81,25 @@ def test_each_choice_shows_a_row_of_each_kind_of_case(kind):
     assert shown == {5: "", 8: "OWC6", 10: "6 x 75cl", 11: "6"}
 
 
+MIXED_WORDINGS = table(
+    "Wine,Size,Price",
+    *("Marten Rioja 2019,12/750,14", "Marten Rioja 2018,12/750,15", "Marten Rioja 2018,6/1500,32"),
+    *("Falk Riesling 2019 (OWC 6),75cl,33", "Hollin Barolo 2019,6 x 75cl,420", "Hollin Barolo 1990,750,900"),
+)
+
+
+@pytest.mark.parametrize("kind", ["price", "bottle_price"])
+def test_a_case_that_is_sold_is_shown_beside_those_that_bottles_come_in(kind):
+    [sheet] = take(MIXED_WORDINGS, chosen_columns={"": {"price": kind}}).sheets
+    assert [each.case_cell for each in sheet.examples if each.case_cell] == ["12/750", "6 x 75cl"]
+
+
+@pytest.mark.parametrize(("choice", "count"), [({"price": "price"}, 5), ({"price": "bottle_price"}, 0), ({}, 0)])
+def test_each_row_whose_price_the_answer_gives_to_a_case_is_counted(choice, count):
+    [sheet] = take(MIXED_WORDINGS, chosen_columns={"": choice}).sheets
+    assert sheet.cases == count
+
+
 def test_computed_prices_are_ranked_by_their_value_and_two_currencies_not_at_all():
     rows = ("Marten Rioja 2019,12.348", "Hollin Barolo 2019,70.5")
     [sheet] = take(table("Wine,Price", *rows)).sheets
@@ -165,21 +184,32 @@ def test_a_dry_run_shows_the_offers_of_a_refused_list(shop, tmp_path):
     (path := tmp_path / "list.csv").write_bytes(CASES)
     with pytest.raises(CommandError):
         call_command("import_catalogue", shop.pk, str(path), "--dry-run", stdout=(out := StringIO()))
-    assert "Line 2: Hollin Barolo (OWC 6) · 2019 · 6 × 75\xa0cl · $12.00. The cheapest." in out.getvalue()
+    assert f"(OWC 6) · 2019 · not stated · No offer. {labels.BOTTLE_OR_WHOLE_CASE}" in out.getvalue()
+    assert "Line 3: Marten Rioja · 2018 · 1.5\xa0l · $30.00." in out.getvalue()
     assert "“Special Offer”" in out.getvalue()
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_the_report_names_the_few_cases_of_a_long_list(shop):
+def test_the_report_names_the_few_cases_of_a_long_list_and_an_answer_gives_them_offers(client, shop):
     rows = ["Marten Rioja,2018,30"] * 20 + ["Hollin Barolo (Case of 6),2019,420", "Falk Riesling,2020,90"]
     file = taken(shop, csv(*rows, head="Wine,Vintage,Price"))
-    [sheet] = report.as_json(file)["sheets"]
-    assert (file.status, sheet["notes"]) == ("done", [labels.CASE_ROWS.format(count=1)])
+    result = report.as_json(file)
+    [sheet], [problem] = result["sheets"], result["problems"]
+    assert (file.status, sheet["questions"], sheet["notes"]) == ("done", [], [])
+    assert (problem["line"], problem["rows"], problem["reason"]) == (22, 1, labels.BOTTLE_OR_WHOLE_CASE)
+    assert (sheet["examples"][-2]["line"], sheet["examples"][-2]["note"]) == (22, labels.BOTTLE_OR_WHOLE_CASE)
+    assert sorted(AnyOffer.objects.values_list("price_usd", flat=True)) == [30, 90]
+
+    staff(client, *RIGHTS)
+    client.post(*open_choice(client, file))
+    [sheet] = report.as_json(go_on(CatalogueFile.objects.latest("pk")))["sheets"]
+    assert sheet["notes"] == [labels.CASE_ROWS.format(count=1)]
     assert sheet["examples"][-2] == {
         **{"line": 22, "wine": "Hollin Barolo (Case of 6)", "vintage": "2019", "bottles": 6, "size_ml": 750},
         **{"bottle_price": "70.00", "currency": "USD", "note": ""},
     }
+    assert sorted(AnyOffer.objects.values_list("price_usd", flat=True)) == [30, 70, 90]
 
 
 @pytest.mark.slow

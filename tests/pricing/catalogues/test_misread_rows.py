@@ -7,9 +7,12 @@ import pytest
 
 from jobs.testing import run_job
 from pricing.catalogues.readers.bottle_columns import BottleColumns
+from pricing.catalogues.readers.case_rows import CaseRows
 from pricing.catalogues.readers.packs import Bottles
-from pricing.models import Arrival, Offer, Wine
+from pricing.catalogues.readers.size_units import ColumnUnits
+from pricing.models import AnyOffer, Arrival, Merchant, Wine
 from pricing.names import titles
+from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.watched_lists import create_alert, prices_of, send, subjects
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
@@ -28,8 +31,20 @@ def ignoring_packs():
         yield
 
 
+@contextmanager
+def guessing():
+    """Reads lists like a release that divides the price of each case, and takes each number for centilitres."""
+    with (
+        patch.object(CaseRows, "check", lambda _, row, *__, **___: row),
+        patch.object(ColumnUnits, "find", lambda *_: "cl"),
+        patch("pricing.catalogues.row_interpreter.READER_VERSION", 10),
+        patch("pricing.catalogues.importer.READER_VERSION", 10),
+    ):
+        yield
+
+
 def offers():
-    current = Offer.objects.filter(withdrawn_at=None)
+    current = AnyOffer.objects.filter(withdrawn_at=None)
     return sorted((offer.wine.size_ml, int(offer.price_usd)) for offer in current)
 
 
@@ -58,6 +73,34 @@ def test_a_row_that_turns_out_to_be_unclear_loses_its_offer():
         send("a", *rows, head=HEAD)
     send("a", *rows, head=HEAD, day=1)
     assert offers() == [(750, 70)]
+
+
+@pytest.mark.parametrize("ids", [("", "", "", ""), ("SKU;", "1;", "2;", "3;"), ("SKU;", "1;", "1;", "1;")])
+def test_a_divided_price_and_a_guessed_size_end_without_a_refusal_or_an_email(ids):
+    lines = (
+        "Wine;Size;Price",
+        "Falk Riesling 2019;75;18",
+        "Hollin Barolo 2016 (OWC 6);75;540",
+        "Halmos Tokaji 2017;500;45",
+    )
+    head, *rows = (source_id + line for source_id, line in zip(ids, lines, strict=True))
+    with guessing():
+        wines = send("a", *rows, head=head)
+    assert offers() == [(750, 18), (750, 90), (5_000, 45)]
+    create_alert(wines[540], "80.00")
+    create_alert(wines[45], "40.00")
+
+    for day in (1, 2):
+        file = taken(Merchant.objects.get(), csv(*rows, head=head), hours=24 * day)
+        assert (file.status, file.has_open_questions, offers()) == ("done", True, [(750, 18)])
+    assert (subjects(), Arrival.objects.exists()) == ([], False)
+
+
+def test_an_upgrade_ends_no_offer_of_another_vintage_that_the_list_lacks():
+    with guessing():
+        send("a", "Halmos Tokaji;2016;75;60", "Halmos Tokaji;2017;500;45", head="Wine;Vintage;Size;Price")
+    send("a", "Falk Riesling;2019;75;18", "Halmos Tokaji;2017;500;45", head="Wine;Vintage;Size;Price", day=1)
+    assert offers() == [(750, 18), (750, 60)]
 
 
 def test_a_row_that_its_merchant_makes_unclear_keeps_its_offer():

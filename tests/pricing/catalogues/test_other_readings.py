@@ -4,13 +4,14 @@ import io
 
 import pytest
 
+from pricing import labels
 from pricing.catalogues.readers.case_rows import MAX_FEW_CASES
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.row_details import read_details
 from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow
 from pricing.names.bottle_sizes import Packing
-from tests.helpers.catalogues.columns import fields, size_of, table
+from tests.helpers.catalogues.columns import fields, table
 from tests.helpers.catalogues.reading import LIMITS, NOW, take
 
 
@@ -150,9 +151,10 @@ def test_a_question_about_the_price_column_does_not_hide_the_one_about_cases():
     assert [question.split()[0] for question in taken.questions] == ["Which", "Is"]
 
 
-def test_a_few_cases_in_a_long_list_are_named_instead():
-    [sheet] = take(with_cases(cases=2, bottles=38)).sheets
-    assert (sheet.questions, sheet.cases) == ([], 2)
+def test_a_few_cases_in_a_long_list_wait_and_are_named_instead():
+    taken = take(with_cases(cases=2, bottles=38))
+    [sheet] = taken.sheets
+    assert (sheet.questions, [row.line for row in taken.raw if row.unclear]) == ([], [40, 41])
     assert [example.row.line for example in sheet.examples][-2:] == [40, 41]
 
 
@@ -160,6 +162,11 @@ def test_a_few_cases_in_a_long_list_are_named_instead():
 def test_more_cases_are_asked_about_wherever_they_are(cases, bottles):
     [sheet] = take(with_cases(cases=cases, bottles=bottles)).sheets
     assert sheet.waits
+
+
+def test_cases_wait_however_many_they_are():
+    taken = take(with_cases(cases=MAX_FEW_CASES + 5, bottles=0))
+    assert {row.unclear for row in taken.raw} == {labels.BOTTLE_OR_WHOLE_CASE}
 
 
 @pytest.mark.parametrize("cells", [("1", "2"), ("Y", "Y"), ("BDX-01", "BDX-02")])
@@ -218,21 +225,21 @@ def test_a_tie_between_other_columns_leaves_the_tax_setting_its_say():
 
 
 @pytest.mark.parametrize(
-    ("column", "kind", "is_held"), [("Size", "size", True), ("Pack", "pack", True), ("Fmt", "", False)]
+    ("column", "kind", "cell"),
+    [("Size", "size", "12/750"), ("Pack", "pack", "12/750"), ("Fmt", "", "12/750"), ("Pack", "pack", "12")],
 )
-def test_a_known_list_with_terse_cases_is_not_refused_and_no_price_is_divided(column, kind, is_held):
-    data = table(f"Wine,{column},Price", "Hollin Barolo 2019,12/750,70")
+def test_a_known_list_with_cases_is_not_refused_and_no_price_is_divided(column, kind, cell):
+    data = table(f"Wine,{column},Price", f"Hollin Barolo 2019,{cell},70")
     [row], sheet = read_after(data, {"Wine": "title", column: kind, "Price": "price"})
-    details = read_details(row)
-    assert (bool(details.unclear), details.terms.is_case) == (is_held, False)
-    assert (sheet.waits, len(sheet.questions)) == (False, 1)
+    assert (row.unclear, sheet.waits, len(sheet.questions)) == (labels.BOTTLE_OR_WHOLE_CASE, False, 1)
 
 
-def test_a_known_list_keeps_its_cases_and_its_names():
+def test_a_known_list_keeps_its_names_while_its_cases_wait():
     data = table("Item,Name/Description,Size,Arrives in,Price", "1,Hollin Barolo 2019,75cl,OWC 12,70")
     used_as = {"Item": "title", "Name/Description": "", "Size": "size", "Arrives in": "pack", "Price": "price"}
     [row], sheet = read_after(data, used_as)
-    assert (row.title, size_of(row), sheet.waits, len(sheet.questions)) == ("1", "12 x 75cl", False, 2)
+    assert (row.title, row.unclear) == ("1", labels.BOTTLE_OR_WHOLE_CASE)
+    assert (sheet.waits, len(sheet.questions)) == (False, 2)
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""A column of sizes has one unit, and a cell with a count and a size is read whole, in whichever column."""
+"""A column never overrules the unit of a number, and a cell with a count and a size is read whole."""
 
 import pytest
 
@@ -27,28 +27,36 @@ def packing_of(row):
 @pytest.mark.parametrize(
     ("cells", "sizes"),
     [
-        (("75", "37.5", "300", "500", "1500"), [750, 375, 3_000, 5_000, 15_000]),
-        (("750", "500", "1500", "3000"), [750, 500, 1_500, 3_000]),
-        (("0,75", "1,5", "3", "6"), [750, 1_500, 3_000, 6_000]),
+        (("75", "37.5", "300", "600"), [750, 375, 3_000, 6_000]),
+        (("750", "500", "1500", "3000", "300"), [750, 500, 1_500, 3_000, 300]),
+        (("0,75", "0.375", "1,5", "3", "6"), [750, 375, 1_500, 3_000, 6_000]),
         (("750", "1.5", "3"), [750, 1_500, 3_000]),
-        # Two units, or none that a number proves.
-        (("75", "750", "75", "375", "500", "1500", "300"), [750, 750, 750, 375, 500, 1_500, HELD]),
+        (("75cl", "150", "300"), [750, 1_500, 3_000]),
         (("1500", "500"), [1_500, 500]),
+        # The usual unit and the column's give two bottles.
+        (("75", "150", "500", "1500"), [750, 1_500, HELD, HELD]),
+        (("75cl", "500"), [750, HELD]),
+        (("75cl",) * 10 + ("375", "500"), [750] * 10 + [375, HELD]),
+        (("750", "50"), [750, HELD]),
+        (("0.75", "25"), [750, HELD]),
+        (("75", "20", "5"), [750, 200, HELD]),
+        # The column has two units.
+        (("1.5L",) * 20 + ("75", "750", "500"), [1_500] * 20 + [750, 750, 500]),
+        (("75", "750", "75", "375", "500", "1500", "300"), [750, 750, 750, 375, 500, 1_500, HELD]),
+        (("75",) * 4 + ("750",) * 6 + ("300",), [750] * 10 + [HELD]),
+        (("1.5L",) * 9 + ("75", "75", "500"), [1_500] * 9 + [750, 750, HELD]),
+        (("750ml", "70", "1500", "500"), [750, 700, 1_500, 500]),
+        (("75cl", "375ml", "50", "500"), [750, 375, 500, 500]),
+        # No unit makes the number a bottle, or only that of a stray cell or of cells that state theirs.
         (("3", "6", "12"), [HELD] * 3),
         (("75", "6"), [750, HELD]),
-        (("750ml", "70", "1500", "500"), [750, 700, 1_500, 500]),
-        (("0.75", "25"), [750, HELD]),
-        (("75cl", "375ml", "50", "500"), [750, 375, 500, 500]),
-        (("75cl", "500"), [750, 500]),
-        (("75cl",) * 10 + ("375", "500"), [750] * 10 + [375, 500]),
+        (("75", "75", "1.5", "6"), [750, 750, 1_500, HELD]),
         (("75cl", "150cl", "375", "300"), [750, 1_500, 375, HELD]),
         (("750ml", "750ml", "75", "300"), [750, 750, 750, HELD]),
-        (("75cl", "150", "300"), [750, 1_500, 3_000]),
         (("75cl", "1.5L", "75", "5"), [750, 1_500, 750, HELD]),
-        (("1.5L",) * 20 + ("75", "750", "500"), [1_500] * 20 + [750, 750, 500]),
     ],
 )
-def test_a_number_has_the_unit_of_its_column(cells, sizes):
+def test_a_number_counts_if_its_usual_unit_and_its_column_give_one_bottle(cells, sizes):
     packings, questions = read("Size;Price", *cells)
     assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
 
@@ -59,18 +67,15 @@ def test_a_written_unit_counts_however_its_cell_is_worded(form):
     assert read("Size;Bottle price", form.format(750, "ml"), "75", "1500")[0] == [(1, 750), (1, 750), (1, 1_500)]
 
 
-def test_a_number_keeps_the_size_that_its_name_or_heading_has():
-    rows = ["Hollin Barolo 2019;75;40", "Hollin Barolo Magnum 2019;1500;90", "Falk Tokaji 50cl 2017;500;30"]
-    rows += ["Hollin Barolo 2018 Mag;1500;90", "Magnums;;", "Marten Rioja 2018;1500;60"]
-    taken = take(table("Wine;Size;Price", *rows))
-    assert [packing_of(row) for row in taken.raw] == [(1, 750), (1, 1_500), (1, 500), (1, 1_500), (1, 1_500)]
+def test_the_unit_in_the_name_of_a_column_leaves_no_doubt():
+    assert read("Size (cl);Price", "75", "500", "1500")[0] == [(1, 750), (1, 5_000), (1, 15_000)]
 
 
 def test_the_next_column_may_have_the_unit_of_each_size():
     packings, _ = read("Size;Unit;Price", "75;cl", "500;ml", "1,5;Ltr", "300;cl.")
     assert packings == [(1, 750), (1, 500), (1, 1_500), (1, 3_000)]
-    assert read("Size;Unit;Price", "75;", "500;ml", "500;")[0] == [(1, 750), (1, 500), (1, 5_000)]
-    assert read("Size;Unit;Price", "0.75;", "20;cl")[0] == [(1, 750), (1, 200)]
+    assert read("Size;Unit;Price", "75;", "500;ml", "500;")[0] == [(1, 750), HELD, HELD]
+    assert read("Size;Unit;Price", "0.75;", "20;cl")[0] == [(1, 750), HELD]
     assert read("Size;Unit;Price", "75;cl", "500;ml", "125;ml")[0] == [(1, 750), (1, 500), HELD]
 
 
@@ -79,7 +84,7 @@ def test_one_unit_alone_in_the_next_column_gives_no_number_another_size():
     assert read("Size;Limited;Price", "750;L", "375;")[0] == [(1, 750), (1, 375)]
     assert read("Size;Origin;Price", "750;CL", "1500;CL")[0] == [(1, 750), (1, 1_500)]
     assert read("Size (ml);Origin;Price", "1500;CL")[0] == [(1, 1_500)]
-    assert read("Size;Unit;Price", "75;cl", "75;cl", "750;cl", "1500;cl")[0] == [(1, 750)] * 3 + [(1, 1_500)]
+    assert read("Size;Unit;Price", "75;cl", "75;cl", "750;cl", "1500;cl")[0] == [(1, 750)] * 3 + [HELD]
 
 
 @pytest.mark.parametrize(
@@ -104,10 +109,21 @@ def test_a_price_whose_name_ends_like_a_date_is_the_price(name):
     assert [row.price for row in take(table(f"Wine;{name}", "Hollin Barolo 2019;40")).raw] == ["40"]
 
 
-@pytest.mark.parametrize(("usual", "stray", "expected"), [("75", "750", HELD), ("750", "75", (1, 1_500))])
-def test_a_stray_unit_casts_doubt_only_on_a_number_that_may_be_another_slip(usual, stray, expected):
-    packings, _ = read("Size;Price", *[usual] * 20, stray, "1500")
-    assert packings[-2:] == [(1, 750), expected]
+@pytest.mark.parametrize(("count", "stray_count"), [(2, 1), (40, 3)])
+@pytest.mark.parametrize(
+    ("usual", "stray", "number", "expected"),
+    [
+        ("75", "375", "300", (1, 3_000)),
+        ("75", "750ml", "600", (1, 6_000)),
+        ("750", "75", "1500", (1, 1_500)),
+        ("0.75", "75", "500", (1, 500)),
+        ("75", "750", "1500", HELD),
+    ],
+)
+def test_a_stray_unit_changes_no_other_row(usual, stray, number, expected, count, stray_count):
+    without, _ = read("Size;Price", *[usual] * count, number)
+    with_strays, _ = read("Size;Price", *[usual] * count, *[stray] * stray_count, number)
+    assert without[-1] == with_strays[-1] == expected
 
 
 @pytest.mark.parametrize("column", ["Size", "Pack", "Fmt"])
@@ -173,6 +189,11 @@ def test_a_name_may_have_count_and_size(ending, expected):
     assert packing_of(row) == expected
 
 
+def test_a_name_is_not_held_if_it_names_one_bottle_or_its_size_cell_says_what_is_sold():
+    data = table("Wine;Size;Price", "Hollin Barolo 2015 1x150;;130", "Hollin Barolo 2016 6x75;6 x 75cl;360")
+    assert [packing_of(row) for row in take(data).raw] == [(1, 1_500), (6, 750)]
+
+
 def test_other_numbers_with_a_slash_are_no_sizes():
     taken = take(table("Wine;Jancis;Price", "Hollin Barolo 2019 No. 12/500;17/20;70", "Falk Riesling 2020;18/20;30"))
     assert ([packing_of(row) for row in taken.raw], taken.questions) == ([(1, 750)] * 2, [])
@@ -180,7 +201,7 @@ def test_other_numbers_with_a_slash_are_no_sizes():
 
 @pytest.mark.parametrize("column", ["Size", "Pack"])
 def test_a_plain_price_beside_a_terse_case_is_asked_about_once_and_divides_nothing_until_then(column):
-    cells = ["1/750"] * 30 + ["12/750"]
+    cells = ["1/750"] * 10 + ["12/750"]
     packings, [question] = read(f"{column};Price", *cells)
     assert packings[-2:] == [(1, 750), HELD]
     assert "in a row with “12/750”" in question
