@@ -105,8 +105,8 @@ CASE_ROWS = (
     " must be used as “Price per bottle”."
 )
 BOTTLE_OR_WHOLE_CASE = (
-    "The price may be for one bottle or for the case. Write a case that you sell as the size 6 x 75cl, name the column"
-    " “Price per bottle”, or answer once under “Choose columns” in the admin."
+    "The price may be for one bottle or for the case. Say which under “Choose columns” in the admin, or in the file"
+    " with the column name “Price per bottle” or a size such as 6 x 75cl."
 )
 EXAMPLE_CASE = "The row names a case: “{cell}”."
 EXAMPLE_CHEAPEST = "The cheapest."

@@ -11,7 +11,7 @@ from pricing.catalogues.readers.size_cells import SMALLEST_BARE_SIZE, split_coun
 from pricing.names.bottle_sizes import begins_with_unit, may_name_case
 from pricing.names.stated_terms import split_terms
 
-_COUNT_TIMES_NUMBER = re.compile(r"[0-9]\s*[x×*]\s*[0-9][0-9.,]*", re.IGNORECASE)
+_COUNT_TIMES_NUMBER = re.compile(r"[0-9](?:\s*[x×*]\s*[0-9][0-9.,]*)+", re.IGNORECASE)
 _COUNT_AND_SIGN = re.compile(r"[0-9]\s*[x×*/]", re.IGNORECASE)
 
 

@@ -234,6 +234,12 @@ def test_a_known_list_with_cases_is_not_refused_and_no_price_is_divided(column, 
     assert (row.unclear, sheet.waits, len(sheet.questions)) == (labels.BOTTLE_OR_WHOLE_CASE, False, 1)
 
 
+def test_a_known_list_that_has_only_a_cuvee_for_a_name_is_not_refused_for_its_cases():
+    data = table("LWIN,Cuvée,Price", "1012361,Bussia 2019 (OWC 6),70")
+    [row], sheet = read_after(data, {"LWIN": "lwin", "Cuvée": "title_rest", "Price": "price"})
+    assert (row.unclear, sheet.waits, len(sheet.questions)) == (labels.BOTTLE_OR_WHOLE_CASE, False, 1)
+
+
 def test_a_known_list_keeps_its_names_while_its_cases_wait():
     data = table("Item,Name/Description,Size,Arrives in,Price", "1,Hollin Barolo 2019,75cl,OWC 12,70")
     used_as = {"Item": "title", "Name/Description": "", "Size": "size", "Arrives in": "pack", "Price": "price"}
