@@ -16,6 +16,7 @@ RELEASES = [
     "7e3a12c6",
     "dd5524d2",
     "39240695",
+    "1ba2d2e0",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

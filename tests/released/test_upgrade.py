@@ -14,6 +14,7 @@ from datetime import UTC, datetime, timedelta
 from io import StringIO
 from types import ModuleType, SimpleNamespace
 from typing import Any
+from zoneinfo import ZoneInfo
 
 import psycopg
 import pytest
@@ -27,6 +28,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert, Channel
+from alerts.services import resume
 from jobs.models import DeadLetter, Delivery, ScheduledJob, Subscription, TaskRecord
 from jobs.queue import Partition, batches, markers
 from jobs.scheduler.job import load_schedule
@@ -781,7 +783,8 @@ def test_its_pasted_pages_keep_their_prices_beside_a_longer_title_a_stock_and_a_
 @pytest.fixture
 def quayside(upgraded: Values, site: Shop, monkeypatch: pytest.MonkeyPatch) -> Shop:
     """Moves the followed shop to a server without a list, and keeps its check within the test's transaction."""
-    PriceSource.objects.update(address=site.url(""), url=site.url("/wp-json/wc/store/v1/products"))
+    followed = PriceSource.objects.filter(address__startswith="http://127.0.0.1:816")
+    followed.update(address=site.url(""), url=site.url("/wp-json/wc/store/v1/products"))
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
     monkeypatch.setattr(connection, "close", lambda: None)
     return site
@@ -887,3 +890,43 @@ def test_its_eight_waiting_deliveries_give_six_emails_with_the_wines_of_its_edit
         (MEI, "$11", 109),
         (MEI, "$31", 2),
     ]
+
+
+@pytest.mark.parametrize("upgraded", ["1ba2d2e0"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_price_with_foreign_vat_gives_no_email_while_its_shop_has_no_list(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 2
+    assert collect_emails() == [(CHARLIE, "$66")]
+
+
+@pytest.mark.parametrize("upgraded", ["1ba2d2e0"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_price_with_foreign_vat_is_emailed_as_the_list_has_it(upgraded: Values, quayside: Shop) -> None:
+    products = [listed_product(601, 36), listed_product(602, 30), listed_product(603, 60)]
+    quayside.shows(
+        f"{LIST}&catalog_visibility=catalog", json.dumps(products).encode(), headers={"X-WP-TotalPages": "1"}
+    )
+
+    assert collect_emails() == [(CHARLIE, "$66"), (THABO, "$30")]
+
+
+@pytest.mark.parametrize("upgraded", ["1ba2d2e0"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_summaries_have_the_news_that_waited_and_that_of_a_paused_alert_once_it_is_resumed(
+    upgraded: Values, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def read_summary(*, day: int) -> list[str]:
+        morning = datetime(2027, 1, day, 8, tzinfo=ZoneInfo(User.objects.get(email=JONAS).time_zone or "UTC"))
+        set_clock(monkeypatch, morning)
+        run_job("daily-summaries", scheduled_for=morning)
+        mail.outbox.clear()
+        run_pending("digest-delivery", delayed=True)
+        [summary] = mail.outbox
+        assert summary.to == [JONAS]
+        return sorted(re.findall(r"(\$\d+)\.00 at ", summary.body))
+
+    assert read_summary(day=5) == ["$41", "$43"]
+    resume(alert=Alert.objects.get(pk=93), now=timezone.now())
+    while run_pending("alert-matching", "found-wines", "notification-delivery", delayed=True):
+        pass
+    assert read_summary(day=6) == ["$45"]
