@@ -100,10 +100,18 @@ def _field_in_numbers(text: str, field: CronField) -> str:
     values = _values(text, field)
     every = _EVERY.fullmatch(text)
     is_even_step = every and field in (MINUTE, HOUR) and len(values) > 1 and field.size % int(every[1]) == 0
-    has_last_sunday = field is WEEKDAY and str(LAST_SUNDAY) in text
-    if is_even_step or (_NUMBERS.fullmatch(text) and not has_last_sunday):
+    if is_even_step or _has_plain_numbers(text, field):
         return text
     return ",".join(map(str, values))
+
+
+def _has_plain_numbers(text: str, field: CronField) -> bool:
+    """Returns whether a field has only numbers and ranges that can be given to croniter as they are."""
+    has_last_sunday = field is WEEKDAY and str(LAST_SUNDAY) in text
+    if has_last_sunday or not _NUMBERS.fullmatch(text):
+        return False
+    ranges = [_values_of_item(item, field) for item in text.split(",") if "-" in item]
+    return all(len(values) > 1 for values in ranges)  # croniter reads `9-9` as `*`
 
 
 def _expanded(expression: str) -> list[list[int]]:

@@ -1,21 +1,21 @@
 """Slots are plain UTC arithmetic, whatever the host's zone; and what cron syntax surprises with is refused."""
 
 import os
+import random
+import re
 import time
 import zoneinfo
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
-from itertools import islice, pairwise
+from itertools import count, islice, pairwise
 
 import pytest
-from hypothesis import given
-from hypothesis import settings as hypothesis_settings
-from hypothesis import strategies as st
 
 from jobs.scheduler import cron
 from tests.helpers import soak
 
 DAY = timedelta(days=1)
+INSTANT = timedelta(microseconds=1)
 
 
 def at(text: str) -> datetime:
@@ -85,6 +85,9 @@ def test_plain_expressions_are_accepted(expression: str) -> None:
         ("*/1 */1 */1 * tue", "* * * * 2"),
         ("0 8-18/2 * * *", "0 8,10,12,14,16,18 * * *"),
         ("5/15 * * * *", "5,20,35,50 * * * *"),
+        ("0 9-9 * * *", "0 9 * * *"),
+        ("0 0 1-1 * *", "0 0 1 * *"),
+        ("30 2 * * 1-1,4", "30 2 * * 1,4"),
         ("*/60 */24 * * *", "0 0 * * *"),
         ("0 */5 * * *", "0 0,5,10,15,20 * * *"),
         ("0 2 */10 * *", "0 2 1,11,21,31 * *"),
@@ -100,40 +103,75 @@ def test_the_usual_spellings_of_a_crontab_work(expression: str, meaning: str) ->
     assert cron.longest_gap(expression) == cron.longest_gap(meaning)
 
 
-FIELD = st.one_of(st.just(None), st.sets(st.integers(0, 59), min_size=1, max_size=4))
+def draw_field(dice: random.Random, low: int, high: int) -> tuple[str, list[int]]:
+    """Returns the text of a field and the values that it means: all, a step, or a list of values and ranges."""
+    form = dice.choice(["all", "step", "list", "list"])
+    if form == "all":
+        return "*", list(range(low, high + 1))
+    if form == "step":
+        step = dice.randint(1, high)
+        return f"*/{step}", list(range(low, high + 1, step))
+
+    items, values = [], []
+    starts = sorted(dice.sample(range(low, high + 1), dice.randint(1, 3)))
+    for first, next_start in pairwise([*starts, high + 1]):
+        last = dice.choice([first, dice.randrange(first, next_start)])
+        step = dice.randint(1, 3)
+        text, meant = dice.choice(
+            [
+                (f"{first}", [first]),
+                (f"{first}-{last}", range(first, last + 1)),
+                (f"{first}-{last}/{step}", range(first, last + 1, step)),
+            ]
+        )
+        items.append(text)
+        values += meant
+    return ",".join(items), values
+
+
+def search_calendar(fields: list[list[int]], after: datetime) -> Iterator[datetime]:
+    """Yields the minutes that match, by looking at one day after the other."""
+    minutes, hours, days, months, weekdays = fields
+    for number in count():
+        day = after + number * DAY
+        if day.day in days and day.month in months and day.isoweekday() % 7 in weekdays:
+            times = (day.replace(hour=hour, minute=minute, second=0) for hour in hours for minute in minutes)
+            yield from (each for each in times if each > after)
 
 
 @pytest.mark.slow
-@hypothesis_settings(deadline=None)
-@given(
-    minutes=FIELD,
-    hours=st.one_of(st.just(None), st.sets(st.integers(0, 23), min_size=1, max_size=3)),
-    weekdays=st.one_of(st.just(None), st.sets(st.integers(0, 6), min_size=1, max_size=2)),
-    start=st.datetimes(at("2024-02-27").replace(tzinfo=None), at("2031-01-01").replace(tzinfo=None)),
-)
-def test_slots_are_exactly_the_minutes_that_match(
-    minutes: set[int] | None, hours: set[int] | None, weekdays: set[int] | None, start: datetime
-) -> None:
-    """Against the definition: every minute of two days, looked at one by one."""
-    start = start.replace(tzinfo=UTC)
-    texts = ["*" if values is None else ",".join(map(str, sorted(values))) for values in (minutes, hours, weekdays)]
-    expression = f"{texts[0]} {texts[1]} * * {texts[2]}"
-    cron.validate(expression)
-    first = start.replace(second=0, microsecond=0)
-    first += timedelta(minutes=1) if first < start else timedelta(0)
-    expected = [
-        moment
-        for moment in (first + timedelta(minutes=n) for n in range(2 * 24 * 60))
-        if (minutes is None or moment.minute in minutes)
-        and (hours is None or moment.hour in hours)
-        and (weekdays is None or moment.isoweekday() % 7 in weekdays)
-    ]
-    last = first + 2 * DAY - timedelta(microseconds=1)
-    assert list(cron.slots_between(expression, start, last)) == expected
-    if expected:
-        assert cron.latest_slot(expression, last) == expected[-1]
-        assert cron.latest_slot(expression, expected[-1]) == expected[-1], "a slot is not later than itself"
-        assert cron.next_slot(expression, start - timedelta(microseconds=1)) == expected[0]
+@pytest.mark.sampled
+def test_slots_are_those_that_a_search_through_the_calendar_finds() -> None:
+    dice = random.Random(soak.SEED)
+    for _ in range(soak.number(300, 5_000)):
+        day, weekday = ("*", list(range(1, 32))), ("*", list(range(7)))
+        if dice.random() < 0.5:
+            day = draw_field(dice, 1, 31)
+        else:
+            weekday = draw_field(dice, 0, 6)
+        fields = [draw_field(dice, 0, 59), draw_field(dice, 0, 23), day, draw_field(dice, 1, 12), weekday]
+        expression = " ".join(text for text, _ in fields)
+        if is_refused_for_its_day(expression):
+            continue
+
+        start = at("2024-01-01") + timedelta(seconds=dice.randrange(7 * 365 * 86_400))
+        expected = list(islice(search_calendar([values for _, values in fields], start), 20))
+        *_, last_but_one, last = expected
+        assert list(cron.slots_between(expression, start + INSTANT, last)) == expected, expression
+        assert cron.next_slot(expression, start) == expected[0], expression
+        assert cron.latest_slot(expression, last) == last, expression
+        assert cron.latest_slot(expression, last - INSTANT) == last_but_one, expression
+
+
+def is_refused_for_its_day(expression: str) -> bool:
+    """Returns True for a day that its months lack. Raises BadCronError for any other reason."""
+    try:
+        cron.validate(expression)
+    except cron.BadCronError as error:
+        if not re.search("not every month|can never occur", str(error)):
+            raise
+        return True
+    return False
 
 
 def test_the_leap_day_is_a_day_like_any_other() -> None:
