@@ -13,13 +13,14 @@ def gc_disabled() -> Iterator[None]:
 
     All threads would wait while it scans them. Threads that do this at once leave the collector as it was.
     """
-    collects = gc.isenabled()
+    if not gc.isenabled():  # another thread may turn it on at any moment, and we must not undo that
+        yield
+        return
     gc.disable()
     try:
         yield
     finally:
-        if collects:
-            gc.enable()
+        gc.enable()
 
 
 @contextmanager
