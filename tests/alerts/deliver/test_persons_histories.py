@@ -36,6 +36,9 @@ def begin(frequency, *ways, target=5_000, **options):
 
 
 REDUCE = ("change", BAROLO, 4_500)
+DROP = ("change", BAROLO, 4_000)
+RISE = ("change", BAROLO, 6_000)
+NEXT_DAY = ("wait", DAY)
 KNOWN_CORNERS = {
     "a deletion before the summary": [
         *begin(DAILY),
@@ -72,6 +75,73 @@ KNOWN_CORNERS = {
     "a sale ends and begins again before the summary": [
         *begin(DAILY, target=None),
         *[REDUCE, ("change", BAROLO, 6_000), ("wait", HOUR), REDUCE, ("wait", 7 * DAY)],
+    ],
+    "a price that equals the target": [
+        *begin(DAILY),
+        ("change", BAROLO, 5_000),
+    ],
+    "a drop ends during a pause": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, DROP, ("pause", BAROLO), NEXT_DAY, REDUCE, ("turn_on", BAROLO)],
+    ],
+    "a drop ends during a deletion": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, DROP, ("delete", BAROLO), NEXT_DAY, REDUCE, ("turn_on", BAROLO)],
+    ],
+    "a drop outlasts a pause": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, DROP, ("pause", BAROLO), NEXT_DAY, ("turn_on", BAROLO)],
+    ],
+    "a drop sells out before a pause, and the known price returns": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, DROP, ("sell_out", BAROLO), ("pause", BAROLO), NEXT_DAY, REDUCE, ("turn_on", BAROLO)],
+    ],
+    "a drop sells out before a pause, and returns": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, DROP, ("sell_out", BAROLO), ("pause", BAROLO), NEXT_DAY, DROP, ("turn_on", BAROLO)],
+    ],
+    "a drop ends in a rise, and the known price returns just before the summary": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, ("wait", 20 * HOUR), DROP, RISE, REDUCE],
+    ],
+    "a reduction after the last day": [
+        *begin(IMMEDIATE, PUSH),
+        *[("choose_emails", IMMEDIATE, True), REDUCE, ("expire", BAROLO), ("change", BAROLO, 5_200), ("wait", 7 * DAY)],
+    ],
+    "an email on the last day, and then a weekly summary": [
+        *begin(IMMEDIATE),
+        *[("choose_emails", IMMEDIATE, True), REDUCE, ("expire", BAROLO), ("wait", 7 * DAY)],
+    ],
+    "the last day ends before the weekly summary": [
+        *begin(WEEKLY),
+        *[REDUCE, ("expire", BAROLO), ("wait", 14 * DAY)],
+    ],
+    "the last day ends before the news is left for the summary": [
+        *begin(DAILY, PUSH),
+        *[("stall", "sending"), REDUCE, ("expire", BAROLO)],
+    ],
+    "the last day ends while the mail server is away, and is removed": [
+        *begin(IMMEDIATE),
+        *[("set_away", WAYS), REDUCE, ("expire", BAROLO), ("set_away", ()), NEXT_DAY, ("turn_on", BAROLO)],
+    ],
+    "no summary comes for weeks after the last day": [
+        *begin(DAILY, PUSH),
+        *[REDUCE, ("expire", BAROLO), ("choose_emails", NEVER, False), ("wait", 9 * DAY)],
+        ("choose_emails", DAILY, False),
+    ],
+    "a return and a drop wait together, and the drop ends": [
+        *begin(DAILY),
+        *[REDUCE, NEXT_DAY, RISE, REDUCE, DROP, REDUCE],
+    ],
+    "a pause while a push about two wines waits": [
+        *begin(NEVER, PUSH, any_vintage=True),
+        *[("set_away", (PUSH,)), ("send_list", {BAROLO: 4_500, "Barolo 2015": 4_400}), ("pause", BAROLO)],
+        *[("set_away", ()), ("turn_on", BAROLO)],
+    ],
+    "news waits for two weeks while the weekly summary is off": [
+        *begin(WEEKLY),
+        *[REDUCE, ("choose_emails", WEEKLY, False), ("wait", 14 * DAY), ("choose_emails", WEEKLY, True)],
+        ("wait", 7 * DAY),
     ],
 }
 

@@ -35,7 +35,7 @@ from tests.helpers.alerts.summaries import subscriber
 from tests.helpers.cast import person
 from tests.helpers.jobs.consumers import turn
 from tests.helpers.jobs.sessions import Open, elsewhere
-from tests.helpers.searches.shops import bottle, emails, lines, send_list, watch
+from tests.helpers.searches.shops import bottle, emails, end_offer, lines, send_list, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 BEFORE_REPORTS = ("price-history", "search-index", "search-alerts", "alert-matching")
@@ -560,6 +560,36 @@ def test_an_alert_that_loses_its_last_further_wine_measures_from_the_price_of_it
     for price, expected in ((39, 0), (38, 1)):
         send_list({own: price})
         assert len(emails()) == expected
+
+
+@pytest.mark.parametrize("had_any_vintage", [False, True])
+def test_a_tick_keeps_a_rise_that_the_history_does_not_have_yet(had_any_vintage):
+    without_history = ("alert-matching", "found-wines", "notification-delivery")
+    _, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP", any_vintage=had_any_vintage)
+    send_list({own: 45})
+    assert len(emails()) == 1
+    send_list({own: 60})
+    assert emails(*without_history) == []
+
+    end_offer(own)
+    edit(alert, any_vintage=not had_any_vintage)
+    assert emails(*without_history) == []
+    send_list({own: 45})
+    assert len(emails(*without_history)) == 1
+
+
+def test_unticking_keeps_the_time_at_which_news_that_was_held_back_is_due():
+    _, own = list_vintages(2)
+    alert = ask(50, of=own, currency="GBP", any_vintage=True)
+    assert emails() == []
+    tomorrow = timezone.now() + timedelta(days=1)
+    Alert.objects.update(snoozed_until=tomorrow)
+    send_list({own: 45})
+    assert emails() == []
+
+    edit(alert, any_vintage=False)
+    assert Alert.objects.get().recheck_at == tomorrow
 
 
 def test_a_stored_alert_whose_memory_is_still_in_its_row_keeps_it_when_it_loses_its_further_wines():

@@ -6,8 +6,12 @@ from tests.helpers.alerts.person.watches import Watch
 from tests.helpers.alerts.person.words import DAILY, EMAIL, WEBHOOK, WEEKLY, Received, count_wines
 
 
-def check_truth(message: Received, on: list[Watch], prices: dict[str, int | None]) -> None:
-    """`on` are the watches of the alerts that are on."""
+def check_truth(message: Received, on: list[Watch], last_news: list[Watch], prices: dict[str, int | None]) -> None:
+    """`on` are the watches of the alerts that are on, and `last_news` those of expired ones whose news may wait."""
+    for line in message.others:
+        assert any(each.wine == line.wine for each in on), f"false: no alert is on for {line} in {message}"
+    if message.kind in (DAILY, WEEKLY):
+        on = on + last_news
     assert message.alerts <= {watch.alert.owner for watch in on}, f"false: an alert is off in {message}"
     for line in (*message.lines, *message.others):
         assert line.cents == prices[line.wine], f"false: the price of {line}"

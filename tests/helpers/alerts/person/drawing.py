@@ -21,8 +21,8 @@ HOUR = 60
 DAY = 24 * HOUR
 ALERTS = (*OTHER_VINTAGE, "search", "other search")
 TARGETS = (5_000, 5_000, 4_200, None, None)
-CENTS = (6_000, 6_000, 5_500, 4_500, 4_500, 4_400, 4_000, 3_500)
-TURNING_OFF = ("pause", "unsubscribe", "snooze", "delete")
+CENTS = (6_000, 6_000, 5_500, 5_000, 4_500, 4_500, 4_400, 4_000, 3_500)
+TURNING_OFF = ("pause", "unsubscribe", "snooze", "delete", "expire")
 WEIGHTS = {
     "change": 7,
     "send_list": 6,

@@ -2,8 +2,9 @@
 
 1. A message has today's price, and names and counts only wines that meet an alert which is on.
 2. Each way tells news once: at once, when the other side is back, or in the next summary, if the news still stands.
-3. News that nobody has heard outlasts a pause, a snooze and a deletion.
-4. A new price or a new search lets an alert begin anew. A tick changes nothing about its other wines.
+3. News that nobody has heard outlasts a pause, a snooze, a deletion and the last day.
+4. After its last day, an alert is off. Only news that waits for a summary still comes.
+5. A new price or a new search lets an alert begin anew. A tick changes nothing about its other wines.
 
 Where the manual leaves a choice, a message *may* come. The model then goes on from what the site has sent.
 
@@ -86,10 +87,27 @@ class ExpectedPerson:
     def turn_off(self, alert: PersonsAlert) -> None:
         """What one way has told, the others need not tell after a pause, a snooze or a deletion."""
         for watch in self._watches_by(alert):
-            self._disturb(watch)
-            self._forget_count(watch)
-            for unsent in watch.unsent.values():
-                unsent.is_owed &= unsent.unaware is None
+            self._turn_off(watch)
+
+    def _turn_off(self, watch: Watch) -> None:
+        self._disturb(watch)
+        self._forget_count(watch)
+        for unsent in watch.unsent.values():
+            unsent.is_owed &= unsent.unaware is None
+
+    def expire(self, alert: PersonsAlert, now: datetime) -> None:
+        """Ends an alert's last day. News that waits for a summary stays there, and no other way has to tell it."""
+        for watch in self._watches_by(alert):
+            email = watch.unsent.get(EMAIL)
+            if not email or not (email.may_be_collected or self.frequency in (DAILY, WEEKLY)):
+                self._turn_off(watch)
+                continue
+            email.is_last_news = watch.must_tell(EMAIL, now) and (email.is_collected or EMAIL not in self.away)
+            if not email.is_last_news:
+                self._doubt(watch, "UNCLEAR")
+            for way, unsent in watch.unsent.items():
+                unsent.is_owed &= way == EMAIL
+        alert.expired_at = now
 
     def pass_time(self, now: datetime) -> None:
         for watch in self.watches:
@@ -100,9 +118,11 @@ class ExpectedPerson:
                 watch.alert.snoozed_until = None
 
     def _disturb(self, watch: Watch) -> None:
-        """A summary that waits has only the news of its morning."""
+        """A summary that waits has only the news of its morning. It sees prices that an expired alert does not."""
         if EMAIL in watch.unsent:
             watch.unsent[EMAIL].is_in_summary = False
+            if watch.alert.expired_at and watch.unsent[EMAIL].may_be_collected:
+                self._doubt(watch, "UNCLEAR")
         if watch.wine == MALBECS and watch.unsent:
             self._doubt(watch, "COUNTED")
 
@@ -176,12 +196,13 @@ class ExpectedPerson:
         """Checks all that has come since the workers last caught up."""
         self.seen.update(message.kind for message in messages)
         on = [watch for watch in self.watches if watch.alert.is_on(now)]
+        last_news = [watch for watch in self.watches if watch.may_have_last_news(now)]
         prices = {wine: self.price(wine) for wine in VINTAGES}
         told = {}
         for way in self.ways:
             of_way = [message for message in messages if message.way == way]
             for message in of_way:
-                check_truth(message, on, prices)
+                check_truth(message, on, last_news, prices)
             check_repeats(of_way, self._list_allowed(way, now))
             check_missed(way, of_way, self._list_owed(way, now))
             told[way] = self._find_told(way, of_way, now)

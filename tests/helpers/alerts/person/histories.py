@@ -123,14 +123,14 @@ class PersonsHistory:
             self.person.begin(alert, self.clock.now)
 
     def edit(self, name, target):
-        if (alert := self._find(name)) and alert.target != target:
+        if (alert := self._find_unexpired(name)) and alert.target != target:
             alert.target = target
             self.site.edit(alert)
             self.person.begin(alert, self.clock.now)
 
     def tick(self, name, choice):
         """Ticks or unticks an option of an alert for a bottle, or gives a search other words."""
-        alert = self._find(name)
+        alert = self._find_unexpired(name)
         if alert and alert.bottle:
             setattr(alert, choice, not getattr(alert, choice))
             self.site.edit(alert)
@@ -166,14 +166,23 @@ class PersonsHistory:
             self.site.delete(name)
             self.person.turn_off(alert)
 
+    def expire(self, name):
+        """Gives an alert a last day that ends now."""
+        if alert := self._find_unexpired(name):
+            self.person.expire(alert, self.clock.now)
+            self.site.edit(alert)
+
     def turn_on(self, name):
-        """Restores a deleted alert, or resumes one that is paused or snoozed."""
+        """Restores a deleted alert, removes the last day of an expired one, or resumes a paused or snoozed one."""
         alert, now = self.alerts.get(name), self.clock.now
         if alert is None or alert.is_on(now) or (alert.deleted_at and now - alert.deleted_at >= WEEK):
             return
         if alert.deleted_at:
             alert.deleted_at = None
             self.site.restore(name)
+        elif alert.expired_at:
+            alert.expired_at = None
+            self.site.edit(alert)
         else:
             alert.is_paused, alert.snoozed_until = False, None
             self.site.resume(name)
@@ -186,6 +195,11 @@ class PersonsHistory:
     def _find(self, name):
         alert = self.alerts.get(name)
         return alert if alert and alert.deleted_at is None else None
+
+    def _find_unexpired(self, name):
+        """The form saves no alert whose last day has passed."""
+        alert = self._find(name)
+        return alert if alert and alert.expired_at is None else None
 
     def _has_search(self, words):
         return any(alert.search == words for alert in self.alerts.values())

@@ -103,6 +103,7 @@ class PersonsSite:
         return services.AlertRequest(
             kind=Alert.Kind.THRESHOLD if expected.target else Alert.Kind.ANY,
             target=expected.target and Decimal(expected.target) / 100,
+            expires_at=expected.expired_at,
             any_vintage=expected.any_vintage,
             similar_wine_ids=[bottle.pk for bottle in similar],
             search=SavedSearch(expected.search) if expected.search else None,

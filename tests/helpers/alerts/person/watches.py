@@ -3,8 +3,10 @@
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
-from tests.helpers.alerts.person.words import PersonsAlert
+from tests.helpers.alerts.person.words import EMAIL, PersonsAlert
 from tests.helpers.alerts.reference import PriceModel
+
+LAST_NEWS_WAITS = timedelta(days=8)
 
 
 @dataclass
@@ -21,6 +23,7 @@ class Unsent:
     is_collected: bool = False  # for a summary
     may_be_collected: bool = False  # while the mail server is away, we cannot tell
     is_in_summary: bool = False  # that waits for the mail server
+    is_last_news: bool = False  # it was certain to get a summary when its alert expired
 
 
 @dataclass(eq=False)
@@ -48,8 +51,15 @@ class Watch:
     def is_due(self, now: datetime) -> bool:
         return self.has_news and self.model.due_at <= now
 
+    def may_have_last_news(self, now: datetime) -> bool:
+        """Returns whether its alert has expired, and a summary may still tell what was waiting."""
+        expired_at = self.alert.expired_at
+        if expired_at is None or now >= expired_at + LAST_NEWS_WAITS or self.alert.is_turned_off(now):
+            return False
+        return EMAIL in self.unsent or bool(self.doubt)
+
     def may_tell(self, way: str, now: datetime) -> bool:
-        if not self.alert.is_on(now):
+        if not self.alert.is_on(now) and not (way == EMAIL and self.may_have_last_news(now)):
             return False
         unsent = self.unsent.get(way)
         is_behind = unsent is not None and unsent.unaware is not None and unsent.stands
@@ -57,6 +67,8 @@ class Watch:
 
     def must_tell(self, way: str, now: datetime) -> bool:
         unsent = self.unsent.get(way)
-        if unsent is None or not unsent.is_owed or self.doubt or not self.alert.is_on(now):
+        if unsent is None or not unsent.is_owed or self.doubt:
+            return False
+        if not self.alert.is_on(now) and not (unsent.is_last_news and self.may_have_last_news(now)):
             return False
         return self.is_due(now) or (unsent.unaware is not None and unsent.stands)

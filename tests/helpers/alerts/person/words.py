@@ -45,6 +45,7 @@ class PersonsAlert(ExpectedAlert):
     any_vintage: bool = False
     has_similar: bool = False
     deleted_at: datetime | None = None
+    expired_at: datetime | None = None  # the end of its last day, once that has passed
 
     def list_covered(self) -> list[str]:
         if self.search:
@@ -58,11 +59,14 @@ class PersonsAlert(ExpectedAlert):
 
     @property
     def sees_prices(self) -> bool:
-        return not self.is_paused and self.deleted_at is None
+        return not self.is_paused and self.deleted_at is None and self.expired_at is None
 
     def is_on(self, now: datetime) -> bool:
+        return self.expired_at is None and not self.is_turned_off(now)
+
+    def is_turned_off(self, now: datetime) -> bool:
         is_snoozed = self.snoozed_until is not None and now < self.snoozed_until
-        return self.sees_prices and not is_snoozed
+        return is_snoozed or self.is_paused or self.deleted_at is not None
 
 
 class Line(NamedTuple):
