@@ -15,7 +15,7 @@ from django.db.models import Exists, OuterRef, Q, QuerySet
 from alerts.constants import WINES_PER_ALERT
 from alerts.cover.searches import list_covered
 from alerts.cover.wines import wines_of
-from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft
+from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft, was_met
 from jobs.lib.database import is_locked, run
 from pricing.currencies.display_currency import latest_converter
 from pricing.models import Wine
@@ -69,7 +69,7 @@ def move_memory_to_match(alert: Alert) -> None:
     if price and last_sent and last_sent.facts.original:
         price, currency = last_sent.facts.original  # a match has it as its shop stated it
 
-    is_met = alert.state == Alert.State.FIRED or alert.known_offer_id  # a pause or a check replaces the state
+    is_met = was_met(alert.state, alert.known_offer_id)
     memory = {
         "state": AlertMatch.State.FIRED if is_met else AlertMatch.State.ARMED,
         "price": price,

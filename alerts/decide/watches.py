@@ -19,7 +19,7 @@ from alerts.decide.market import Viewpoint, WineMarket
 from alerts.decide.memories import NOTHING_STORED, StoredMemory, load_matches
 from alerts.decide.rules import AlertDecision
 from alerts.decide.triggers import Occasion, Trigger
-from alerts.models import Alert, Notification
+from alerts.models import Alert, Notification, was_met
 from pricing.money.conversion import CurrencyAmount, original_of
 from pricing.times import ALWAYS
 
@@ -134,10 +134,8 @@ def _concerned_wines(alert: LockedAlert, wines: AlertWines, market: WineMarket) 
 
 def own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> StoredMemory:
     price, currency = stated.get(alert.id, (alert.emailed_price, alert.currency))
-    # A pause or a check replaces the state, but the owner still knows the offer that has met the alert.
-    was_met = alert.is_pending and alert.known_offer_id
     return StoredMemory(
-        state=Alert.State.FIRED if was_met else alert.state,
+        state=Alert.State.FIRED if was_met(alert.state, alert.known_offer_id) else alert.state,
         price=price,
         currency=currency,
         last_notified_at=alert.emailed_at,

@@ -25,8 +25,8 @@ from alerts.decide.inputs import OfferNow, WineMemory
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
 from alerts.deliver.current_prices import CurrentPrices, read_terms
-from alerts.eligibility import is_on, is_still_wanted
-from alerts.models import Alert, ChannelDelivery, Notification
+from alerts.eligibility import is_still_wanted
+from alerts.models import Alert, ChannelDelivery, Notification, was_met
 from jobs.lib.database import fetch_tuples, run
 from jobs.messages import dumps
 from pricing.money.amounts import format_price
@@ -108,9 +108,9 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
         prices = CurrentPrices(checked, now)
         prices.load_past(checked)
         memories = _load_memories(checked)
-        off_ids = _find_off_alerts(checked, now)
+        wanted_ids = _find_wanted(checked, now)
         for row in checked:
-            is_off = row.alert_id in off_ids
+            is_off = row.pk not in wanted_ids
             check = _Check(row, memories[row.pk], deliveries[row.pk], later_ones[row], is_off, by_email, now, changes)
             reason = check.decide(prices)
             if reason is None:
@@ -157,9 +157,9 @@ def _lock_deliveries(notification_ids: Collection[int]) -> dict[int | None, list
     return by_notification
 
 
-def _find_off_alerts(notifications: Sequence[Notification], now: datetime) -> set[int]:
-    alerts = Alert.objects.filter(pk__in={row.alert_id for row in notifications})
-    return set(alerts.exclude(is_on(now)).values_list("pk", flat=True))
+def _find_wanted(notifications: Sequence[Notification], now: datetime) -> set[int]:
+    wanted = Notification.objects.filter(is_still_wanted(now), pk__in=[row.pk for row in notifications])
+    return set(wanted.values_list("pk", flat=True))
 
 
 def _copy_price(row: Notification, *, to: Notification) -> None:
@@ -168,7 +168,7 @@ def _copy_price(row: Notification, *, to: Notification) -> None:
 
 
 def _load_memories(notifications: Sequence[Notification]) -> dict[int, WineMemory]:
-    """Returns the state and the time of the last email that each one's alert remembers now, by notification."""
+    """Returns what each one's alert remembers of the wine now, without the prices, by notification."""
     found: dict[int, set[str]] = defaultdict(set)
     for row in notifications:
         if row.is_found_wine:
@@ -177,7 +177,12 @@ def _load_memories(notifications: Sequence[Notification]) -> dict[int, WineMemor
     memories = {}
     for row in notifications:
         stored = matches.get((row.alert_id, row.wine_id), NOTHING_STORED) if row.is_found_wine else row.alert
-        memories[row.pk] = WineMemory(is_met=stored.state == Alert.State.FIRED, emailed_at=stored.last_notified_at)
+        memories[row.pk] = WineMemory(
+            is_met=was_met(stored.state, stored.known_offer_id),
+            emailed_at=stored.last_notified_at,
+            recheck_at=stored.recheck_at,
+            offer_id=stored.known_offer_id,
+        )
     return memories
 
 
@@ -209,6 +214,8 @@ class _Check:
         if row.alert.snoozed_until_rise:  # withdrawing would end the snooze
             return ""
         before = prices.memory_before(row)
+        if self.stored.has_unsent_news:  # the wine has left the alert since, and its return is news too
+            before = before._replace(is_met=False)
         if self.is_off:
             return self._withdraw("", before)
         return self._apply_alert_rule(prices, before)
@@ -250,8 +257,12 @@ class _Check:
 
     def _withdraw(self, reason: str, memory: WineMemory) -> str:
         """Skips the notification. If no channel has sent it, the alert returns to `memory`."""
+        if memory.is_met and self.stored.is_met:
+            memory = memory._replace(offer_id=self.stored.offer_id)
+        elif memory.is_met:  # the wine has risen or sold out since, which has ended the drop
+            memory = memory._replace(is_met=False, offer_id="", recheck_at=None)
         if not self.was_sent:
-            self.changes.add_memory(self.row, memory._replace(is_met=memory.is_met and self.stored.is_met))
+            self.changes.add_memory(self.row, memory)
         return self._skip(reason)
 
     def _skip(self, reason: str) -> str:

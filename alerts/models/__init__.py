@@ -1,6 +1,15 @@
 """Stores alerts, the decisions about them, and how their owners are notified."""
 
-from alerts.models.alerts import ANY_VINTAGE, HAS_SIMILAR_WINES, Alert, AlertMatch, BaseMemory, LiveAlerts, SearchKey
+from alerts.models.alerts import (
+    ANY_VINTAGE,
+    HAS_SIMILAR_WINES,
+    Alert,
+    AlertMatch,
+    BaseMemory,
+    LiveAlerts,
+    SearchKey,
+    was_met,
+)
 from alerts.models.channels import AtomFeed, Channel, ChannelDelivery
 from alerts.models.digests import Digest, DigestWeek
 from alerts.models.emails import EmailPreference, Suppression, UnsubscribeKey
@@ -37,4 +46,5 @@ __all__ = [
     "UnsearchedEvent",
     "UnsubscribeKey",
     "money",
+    "was_met",
 ]

@@ -271,3 +271,13 @@ class AlertMatch(BaseMemory):
 
     def __str__(self) -> str:
         return f"{self.wine_id} for alert {self.alert_id}: {self.state}"
+
+
+def was_met(state: str, known_offer_id: str) -> bool:
+    """Returns whether an offer that its owner knows met an alert, or a match, when it was last compared with prices.
+
+    A pause or a check replaces an alert's state, so then only the known offer tells.
+    """
+    if state in (Alert.State.PAUSED, Alert.State.PENDING):
+        return bool(known_offer_id)
+    return state == Alert.State.FIRED
