@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import TypeVar
 
 from django.contrib.auth import get_user_model
 from django.db.models import F, Model, Q, QuerySet
 
+from alerts.constants import ONLY_COUNTED
+
 Row = TypeVar("Row", bound=Model)
+LAST_NEWS_WAITS = timedelta(days=8)  # after an alert has expired: until the next weekly summary, and a day to send it
 # The only columns of a person that workers may read (see database_roles.py).
 EMAIL_COLUMNS = {"id", "email", "name", "is_active", "time_zone", "currency", "country", "region", "random_id"}
 
@@ -49,22 +52,41 @@ def _can_be_emailed(prefix: str) -> Q:
 
 
 def is_on(now: datetime, prefix: str = "") -> Q:
-    """Selects alerts that are not paused, snoozed or deleted. Unsubscribing from an alert pauses it."""
+    """Selects alerts that are not paused, snoozed, deleted or expired. Unsubscribing from an alert pauses it."""
+    return _is_left_on(now, prefix) & is_unexpired(now, prefix)
+
+
+def _is_left_on(now: datetime, prefix: str) -> Q:
+    """Selects alerts that their owners have not paused, snoozed or deleted."""
     is_awake = _condition(prefix, snoozed_until__isnull=True) | _condition(prefix, snoozed_until__lte=now)
     is_awake &= _condition(prefix, snoozed_until_rise=False)
     return is_awake & _condition(prefix, deleted_at__isnull=True) & ~_condition(prefix, state="paused")
 
 
+def is_unexpired(at: datetime, prefix: str = "") -> Q:
+    """Selects alerts whose last day has not ended at this time."""
+    return _condition(prefix, expires_at__isnull=True) | _condition(prefix, expires_at__gt=at)
+
+
 def is_still_wanted(now: datetime) -> Q:
-    """Selects notifications whose alert is on, and which no edit has taken back. Every sender asks this."""
-    return is_on(now, "alert") & Q(is_outdated=False)
+    """Selects notifications whose alert is on, and which no edit has taken back. Every sender asks this.
+
+    News that was waiting for a summary when its alert expired is wanted too, for that summary.
+    """
+    is_last_news = _waits_for_summary() & is_unexpired(now - LAST_NEWS_WAITS, "alert")
+    is_in_time = is_unexpired(now, "alert") | is_last_news
+    return _is_left_on(now, "alert") & is_in_time & Q(is_outdated=False)
+
+
+def _waits_for_summary() -> Q:
+    will_be_collected = Q(state="queued") & gets_summaries("alert__user")
+    return will_be_collected | Q(state="collected") | Q(unsent_reason=ONLY_COUNTED)
 
 
 def is_wanted_at_once(now: datetime) -> Q:
-    """Selects notifications for an email, push or webhook. Only a summary still has the news of an alert's last day."""
+    """Selects notifications for an email, push or webhook."""
     owner = has_confirmed_address("alert__user") & Q(alert__user__is_active=True)
-    not_expired = Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now)
-    return is_still_wanted(now) & owner & not_expired
+    return is_on(now, "alert") & Q(is_outdated=False) & owner
 
 
 def with_owner(rows: QuerySet[Row], path: str) -> QuerySet[Row]:

@@ -9,7 +9,7 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from alerts import labels, services
-from alerts.eligibility import gets_alert_emails
+from alerts.eligibility import gets_alert_emails, is_unexpired
 from alerts.matching import rechecks
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
 from alerts.pasted.scheduled_jobs import stop_unwatched_pages
@@ -92,6 +92,7 @@ def _notify_of_retired_wines(*, now: datetime) -> int:
         alerts = list(new.filter(user=user_id, wine=wine_id).select_related("wine").select_for_update(of=("self",)))
         ids = [alert.pk for alert in alerts]
         Alert.objects.filter(pk__in=ids).update(retirement_emailed_at=now)
-        if Alert.objects.filter(gets_alert_emails("user"), pk__in=ids).exclude(state=Alert.State.PAUSED).exists():
+        unexpired = Alert.objects.filter(gets_alert_emails("user"), is_unexpired(now), pk__in=ids)
+        if unexpired.exclude(state=Alert.State.PAUSED).exists():
             accounts.notify_of_retired_wine(user_id=user_id, wine=labels.title(alerts[0]))
     return len(pairs)

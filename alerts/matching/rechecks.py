@@ -12,6 +12,7 @@ from django.db.models import Q
 from alerts.cover.wines import AlertWines
 from alerts.decide.engine import decide_on_alerts
 from alerts.decide.triggers import Occasion, Trigger
+from alerts.eligibility import is_unexpired
 from alerts.models import Alert, AlertMatch
 from alerts.report.gathering import WaitRule, pause_those_of, request_reports_of
 from jobs.messages import new_event_id
@@ -53,7 +54,7 @@ def recheck_held_back_wines(*, now: datetime) -> int:
     """
     # The others are checked when they are on again, and that reports all their wines together.
     is_on = Q(alert__state__in=[Alert.State.ARMED, Alert.State.FIRED], alert__deleted_at=None)
-    due = AlertMatch.objects.filter(is_on, recheck_at__lte=now)
+    due = AlertMatch.objects.filter(is_on, is_unexpired(now, "alert"), recheck_at__lte=now)
     alert_ids = dict(due.order_by("alert__user_id").values_list("pk", "alert")[:MATCHES_AT_ONCE])
     alerts = Alert.objects.filter(pk__in=set(alert_ids.values())).order_by("pk")
     owner_ids = list(alerts.select_for_update(no_key=True).values_list("user", flat=True))

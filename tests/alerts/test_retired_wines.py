@@ -24,6 +24,7 @@ def retire() -> None:
 def test_their_owner_gets_one_email_for_all_alerts_of_the_wine() -> None:
     mail.outbox = []
     alert("160.00"), alert("150.00"), alert("160.00", owner="bob", state="paused"), alert("9.00", wine=wine("2"))
+    alert("160.00", owner="charlie", expires_at=timezone.now())
     run(make_run())
     retire()
     for _ in range(2):

@@ -11,6 +11,7 @@ from django.db.models import Count, Exists, OuterRef, Q, QuerySet, Window
 from django.db.models.functions import Coalesce, RowNumber
 from django.utils import timezone
 
+from alerts.constants import ONLY_COUNTED
 from alerts.deliver.price_check import check_prices, withdraw_unwanted
 from alerts.eligibility import is_still_wanted
 from alerts.models import Alert, AlertMatch, Digest, Notification
@@ -19,7 +20,6 @@ State = Notification.State
 Fenced = Callable[[], AbstractContextManager[Any]]
 
 NOTIFICATIONS_PER_SUMMARY = 500
-ONLY_COUNTED = "Your summary has too many wines to name this one."
 LONGEST_RUN = timedelta(hours=3)  # of the job that settles a surplus and then creates its summary, with its retries
 NEWEST_FIRST = ("-created_at", "new_price", "-pk")  # of those that were found together, the cheapest
 

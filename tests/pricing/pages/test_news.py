@@ -123,8 +123,12 @@ def test_my_producers_are_those_of_my_households_bottles_and_my_active_alerts(st
     bottle(name="Gloria", quantity=0)
     bottle(name="Palmer", inside=cellar("charlie"))
     alert("20", wine=wine("2"), owner="bob", state="paused")
-    assert listed(member("bob"), "/wines?only=new") == [3, 0, 1, 2]
+    alert("19", wine=wine("2"), owner="bob", expires_at=timezone.now())
+    as_bob = member("bob")
+    assert listed(as_bob, "/wines?only=new") == [3, 0, 1, 2]
     assert listed(stranger, "/wines?only=new") == [0, 1, 2, 3]
+    alert("18", wine=wine("2"), owner="bob", expires_at=days_ago(-1))
+    assert listed(as_bob, "/wines?only=new") == [2, 3, 0, 1]
 
 
 @pytest.mark.slow

@@ -10,7 +10,8 @@ from django.utils import timezone
 from alerts import services
 from alerts.deliver.digest import generate, surplus
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe
-from alerts.models import Alert, Digest, Notification
+from alerts.matching.rechecks import recheck_held_back_wines
+from alerts.models import Alert, AlertMatch, Digest, Notification
 from jobs.testing import run_pending
 from tests.helpers.alerts import digests
 from tests.helpers.alerts.market import ask, sell, set_rates
@@ -23,6 +24,10 @@ pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 def snooze(alert, *, period):
     action = partial(services.apply_snooze, period=period)
     assert services.apply_to_alerts(user_id=alert.user_id, ids=[alert.pk], action=action, now=timezone.now())
+
+
+def expire(alert):
+    Alert.objects.filter(pk=alert.pk).update(expires_at=timezone.now())
 
 
 TURN_OFF = {
@@ -90,6 +95,29 @@ def test_a_summary_still_has_the_news_of_an_alerts_last_day(alice):
     assert read_summaries() == [["Barolo", "Chablis"]]
 
 
+def test_a_long_summary_still_counts_the_news_of_a_searchs_last_day(alice, monkeypatch):
+    monkeypatch.setattr(surplus, "NOTIFICATIONS_PER_SUMMARY", 2)
+    watch("barolo", 50)
+    emails()
+    send_list({bottle("Barolo", 2000 + number): 25 for number in range(5)})
+    assert emails() == []
+    Alert.objects.update(expires_at=timezone.now())
+    write_summary(alice)
+    assert read_summaries() == [["Barolo"]]
+    assert Digest.objects.get().facts["fired_count"] == 5
+
+
+def test_an_expired_search_keeps_the_news_that_it_has_held_back():
+    watch("barolo", 50)
+    emails()
+    later = timezone.now() + timedelta(hours=1)
+    Alert.objects.update(snoozed_until=later, expires_at=later)
+    send_list({bottle("Barolo"): 25})
+    assert emails() == []
+    assert recheck_held_back_wines(now=later) == 0
+    assert AlertMatch.objects.get().recheck_at == later
+
+
 def test_a_summary_has_a_new_low_that_went_up_and_down_before_it(alice):
     barolo = bottle("Barolo")
     for price, days_ago in ((125, 100), (120, 20)):
@@ -103,13 +131,15 @@ def test_a_summary_has_a_new_low_that_went_up_and_down_before_it(alice):
 
 
 @pytest.mark.parametrize("is_written", [False, True])
-@pytest.mark.parametrize("how", ["snoozed", "deleted"])
-def test_a_weekly_summary_has_no_near_target_of_an_alert_that_is_off(how, is_written):
+@pytest.mark.parametrize(
+    "turn_off", [TURN_OFF["snoozed"], TURN_OFF["deleted"], expire], ids=["snoozed", "deleted", "expired"]
+)
+def test_a_weekly_summary_has_no_near_target_of_an_alert_that_is_off(turn_off, is_written):
     barolo, _ = ask_for_both(price=52)
     later = timezone.now() + timedelta(minutes=1)
     if is_written:
         digests.make(slot=later, now=later)
-    TURN_OFF[how](barolo)
+    turn_off(barolo)
     digests.make(slot=later, now=later)
     run_pending("digest-delivery")
     assert [line["name"] for line in Digest.objects.get().facts["close"]] == ["Chablis 2019"]
