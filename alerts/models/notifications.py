@@ -8,6 +8,7 @@ from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
+from alerts.constants import ONLY_COUNTED
 from alerts.models.alerts import Alert
 from alerts.models.fields import OFFER_FACTS, money
 from alerts.offer_facts import OfferFacts, marked
@@ -134,6 +135,12 @@ class Notification(models.Model):
         indexes = (
             # Pages show the number of unread notifications.
             models.Index(name="alerts_notification_unread", fields=["alert"], condition=Q(read_at=None)),
+            # The daily job finds the news that a summary names or counts.
+            models.Index(
+                name="alerts_notification_summary",
+                fields=["alert"],
+                condition=Q(state="collected") | Q(unsent_reason=ONLY_COUNTED),
+            ),
             # An edit deletes those of its alert that wait for a report.
             models.Index(name="alerts_notification_waiting", fields=["alert"], condition=Q(report_after__isnull=False)),
             # Reports find the alerts that are due, and then take each owner's wines in order (report/store.py).

@@ -156,7 +156,8 @@ def run_daily(run: Run) -> None:
     People who have changed to immediate emails get a last summary, if news was still waiting for one.
     """
     frequencies = [EmailPreference.Frequency.DAILY, EmailPreference.Frequency.IMMEDIATE]
-    daily = get_user_model().objects.filter(gets_alert_emails(), email_preference__frequency__in=frequencies)
+    with_news = get_user_model().objects.filter(pk__in=_select_waiting(timezone.now()).values("alert__user"))
+    daily = with_news.filter(gets_alert_emails(), email_preference__frequency__in=frequencies)
     completed = JobRun.objects.filter(job=run.job, outcome=SlotOutcome.RAN, scheduled_for__lt=run.scheduled_for)
     previous_slot = completed.aggregate(last=Max("scheduled_for"))["last"]
     zones: dict[date, list[str]] = defaultdict(list)
@@ -172,26 +173,32 @@ def run_daily(run: Run) -> None:
         if day.weekday() == MONDAY:
             people = people.exclude(gets_digests())
         settle_surplus(Notification.objects.filter(alert__user__in=people.exclude(digests__monday=day)), run.fenced)
-        last = 0
-        while chunk := list(people.filter(pk__gt=last).values_list("pk", flat=True)[: settings.DIGEST_CHUNK]):
-            chunk = _shorten(chunk, Notification.objects.filter(state=COLLECTED), owner="alert__user")
+        left = list(people.values_list("pk", flat=True))
+        while left:
+            chunk = _shorten(
+                left[: settings.DIGEST_CHUNK], Notification.objects.filter(state=COLLECTED), owner="alert__user"
+            )
             with run.fenced():
                 created += create_summaries(chunk, day=day, now=timezone.now())
-            last = chunk[-1]
+            left = left[len(chunk) :]
             run.progress(created, summaries=created)
 
 
 def create_summaries(user_ids: list[int], *, day: date, now: datetime) -> int:
     """Creates a summary for each of these people with alerts that wait for one. Returns their number."""
     known = Digest.objects.filter(user__in=user_ids, monday=day).values_list("user_id", flat=True)
-    of_people = Notification.objects.filter(alert__user__in=set(user_ids) - set(known))
-    waiting = of_people.filter(Q(state=COLLECTED) | is_fresh_surplus(now))
+    waiting = _select_waiting(now).filter(alert__user__in=set(user_ids) - set(known))
     digests = Digest.objects.bulk_create(
         Digest(user_id=pk, monday=day, days=1, facts=content.to_json(fired.add_to(content.Week())), created_at=now)
         for pk, fired in load_fired_alerts(waiting, now=now).items()
     )
     _publish_commands(digests)
     return len(digests)
+
+
+def _select_waiting(now: datetime) -> QuerySet[Notification]:
+    """Selects the notifications for the next daily summaries. An index has them, apart from all older ones."""
+    return Notification.objects.filter(Q(state=COLLECTED) | is_fresh_surplus(now))
 
 
 def _publish_commands(digests: Sequence[Digest]) -> None:

@@ -10,7 +10,7 @@ from django.utils import timezone
 from alerts.deliver.digest import generate, refresh, surplus
 from alerts.models import AlertMatch, Digest, Notification
 from jobs.testing import run_pending
-from tests.helpers.alerts.digests import make
+from tests.helpers.alerts.digests import fenced, make
 from tests.helpers.alerts.market import ask, page, set_rates
 from tests.helpers.alerts.summaries import FRIDAY, DailyRun, subscriber
 from tests.helpers.cast import person
@@ -97,5 +97,22 @@ def test_the_next_summary_has_the_others_if_all_its_wines_end_before_it_is_sent(
     wines = find_barolos()
     generate.run_daily(DailyRun(FRIDAY - timedelta(hours=16)))
     send_list(dict.fromkeys(wines[:4], 55))
+    assert emails("digest-delivery") == []
+    assert summarize("daily").subject.startswith("Barolo 2004 and")
+
+
+def test_a_run_that_is_retried_after_it_has_settled_the_surplus_still_counts_it():
+    subscriber("daily")
+    find_barolos()
+    surplus.settle_surplus(Notification.objects.all(), fenced)
+    assert summarize("daily").subject == "Barolo 2000 and 9 more are at your price"
+
+
+def test_a_run_that_is_retried_when_only_the_surplus_is_left_hands_it_to_the_next_summary():
+    subscriber("daily")
+    find_barolos()
+    surplus.settle_surplus(Notification.objects.all(), fenced)
+    Notification.objects.filter(state="collected").update(state="unwanted", withdrawn=True)
+    generate.run_daily(DailyRun(FRIDAY - timedelta(hours=16)))
     assert emails("digest-delivery") == []
     assert summarize("daily").subject.startswith("Barolo 2004 and")

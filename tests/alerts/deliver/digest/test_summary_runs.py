@@ -12,7 +12,7 @@ from alerts.models import Digest, Notification
 from jobs.models import JobRun
 from tests.helpers.alerts.digests import DAY, SLOT, fell, make, watcher
 from tests.helpers.alerts.summaries import FRIDAY, DailyRun, collect, run_daily, subscriber
-from tests.helpers.cast import alert, wine
+from tests.helpers.cast import alert, person, wine
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HOUR = timedelta(hours=1)
@@ -110,6 +110,14 @@ def test_a_chunk_is_limited_by_its_notifications(chunks, job) -> None:
     add_people(1, 1, 1, notifications=2)
     job()
     assert chunks == [[2, 2], [2]]
+
+
+def test_people_without_news_are_in_no_chunk(chunks, settings) -> None:
+    settings.DIGEST_CHUNK = 1
+    add_people(1, 1, 1, notifications=1)
+    Notification.objects.exclude(alert__user=person("p1")).update(state="sent")
+    generate.run_daily(DailyRun(FRIDAY + 8 * HOUR))
+    assert chunks == [[1]]
 
 
 def test_the_summaries_of_two_days_that_wait_together_are_one_email() -> None:
