@@ -23,8 +23,8 @@ from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import WeeksNews, find_own_news
 from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_alerts_drops, find_close, load_fired_alerts
-from alerts.deliver.digest.surplus import Fenced, is_fresh_surplus, settle_surplus
-from alerts.eligibility import gets_alert_emails, gets_digests, is_on
+from alerts.deliver.digest.surplus import Fenced, is_earlier_surplus, is_fresh_surplus, settle_surplus
+from alerts.eligibility import gets_alert_emails, gets_digests, is_on, is_unexpired
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.messages import NewMessage
@@ -133,7 +133,9 @@ def _create_digests(
     offers = AlertOffers(every_alert)
     first_of_wine = {(alert.user_id, alert.wine_id): alert for alert in reversed(every_alert)}
     drops = find_alerts_drops(first_of_wine.values(), offers, since=slot - WEEK, now=slot)
-    notifications = _select_notifications(slot).filter(alert__user__in=user_ids)
+    # The last news of an expired alert comes in one summary, also if a daily one has only counted it.
+    is_over = is_earlier_surplus(now) & ~is_unexpired(now, "alert")
+    notifications = _select_notifications(slot).filter(alert__user__in=user_ids).exclude(is_over)
     fired, values = load_fired_alerts(notifications, now=now), cellar_values(user_ids, on=monday)
     weeks = {
         pk: _make_content(alerts[pk], offers, drops, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk))

@@ -68,6 +68,11 @@ def is_fresh_surplus(now: datetime) -> Q:
     return Q(unsent_reason=ONLY_COUNTED, settled_at__gt=now - LONGEST_RUN)
 
 
+def is_earlier_surplus(now: datetime) -> Q:
+    """Selects the notifications that were settled for an earlier summary than one that is created at this time."""
+    return Q(unsent_reason=ONLY_COUNTED, settled_at__lte=now - LONGEST_RUN)
+
+
 def collect_again(digest: Digest, *, now: datetime) -> None:
     """Lets the next summary take the surplus of this one, all of whose own wines have ended before it was sent."""
     holding = _select_surplus(digest).filter(is_still_wanted(now), _is_still_met())

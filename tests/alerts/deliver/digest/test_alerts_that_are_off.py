@@ -95,16 +95,38 @@ def test_a_summary_still_has_the_news_of_an_alerts_last_day(alice):
     assert read_summaries() == [["Barolo", "Chablis"]]
 
 
-def test_a_long_summary_still_counts_the_news_of_a_searchs_last_day(alice, monkeypatch):
+def find_a_surplus_and_expire(monkeypatch):
     monkeypatch.setattr(surplus, "NOTIFICATIONS_PER_SUMMARY", 2)
     watch("barolo", 50)
     emails()
     send_list({bottle("Barolo", 2000 + number): 25 for number in range(5)})
     assert emails() == []
     Alert.objects.update(expires_at=timezone.now())
+
+
+def test_a_long_summary_still_counts_the_news_of_a_searchs_last_day(alice, monkeypatch):
+    find_a_surplus_and_expire(monkeypatch)
     write_summary(alice)
     assert read_summaries() == [["Barolo"]]
     assert Digest.objects.get().facts["fired_count"] == 5
+
+
+def test_a_long_weekly_summary_counts_it_too(monkeypatch):
+    subscriber("weekly")
+    find_a_surplus_and_expire(monkeypatch)
+    digests.make(slot=timezone.now(), now=timezone.now())
+    assert read_summaries() == [["Barolo"]]
+    assert Digest.objects.get().facts["fired_count"] == 5
+
+
+def test_the_weekly_summary_does_not_name_what_a_daily_one_has_counted_of_an_expired_search(alice, monkeypatch):
+    find_a_surplus_and_expire(monkeypatch)
+    write_summary(alice)
+    assert read_summaries() == [["Barolo"]]
+
+    later = timezone.now() + timedelta(days=2)
+    digests.make(slot=later, now=later)
+    assert read_summaries() == []
 
 
 def test_an_expired_search_keeps_the_news_that_it_has_held_back():
