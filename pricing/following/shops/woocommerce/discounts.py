@@ -39,7 +39,7 @@ def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_ht
     area = _read_without_suffix(price_html)
     if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
         return None
-    price = _find_only_price(area, currency)
+    price = find_only_price(currency, price_html)
     if price and own / MAX_REDUCTION < price < round_to_cent(own):  # a lower one is rather for a bottle of a case
         return price
     return None
@@ -92,13 +92,10 @@ def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:
 
 def find_only_price(currency: str, price_html: str) -> Decimal | None:
     """Returns the current amount, if there is only one, and a single bottle costs that without a condition."""
-    return _find_only_price(_read_without_suffix(price_html), currency)
-
-
-def _find_only_price(area: ProductArea, currency: str) -> Decimal | None:
+    area = _read_without_suffix(price_html)
     amounts = {shown.amount for shown in area.amounts if shown.kind is AmountKind.PRICE}
     prices = list_prices(area, currency)
-    if len(amounts) != 1 or _find_first_amount(area) not in prices:  # a later amount may be the saving
+    if len(amounts) != 1 or not prices or not _comes_first(prices[0].amount, price_html):
         return None
     for price in prices:
         if has_condition(price, area) or _has_unknown_label(price, currency) or _is_for_several(price):
@@ -106,13 +103,19 @@ def _find_only_price(area: ProductArea, currency: str) -> Decimal | None:
     return prices[0].amount
 
 
-def _find_first_amount(area: ProductArea) -> ShownPrice | None:
+def _comes_first(amount: Decimal, price_html: str) -> bool:
+    """Returns whether an amount is the first of all, or the first after the struck one. A later one may be a saving."""
+    _, struck, rest = price_html.partition("<del")
+    return any(_find_first_amount(part) == amount for part in (price_html, struck + rest))
+
+
+def _find_first_amount(price_html: str) -> Decimal | None:
     """Returns the first amount that is not struck out. A badge such as “Save £6.00” does not count."""
-    for shown in area.amounts:
+    for shown in _read_without_suffix(price_html).amounts:
         words = fold(_read_words_before(shown) or "")
         is_badge = shown.kind is AmountKind.OTHER and shop_words.SAVING.search(words)
         if shown.kind is not AmountKind.FORMER and not is_badge:
-            return shown
+            return shown.amount
     return None
 
 

@@ -58,6 +58,9 @@ def listed(price_html, *, regular="4000", **fields):
         ("<del>£40.00</del> -15% <ins>£34.00</ins>", "4000"),
         (rule("£40.00", "34.00") + " You save £6.00 (15%)", "4000"),
         ("Save £6.00 " + rule("£40.00", "34.00"), "4000"),
+        ("<del>£40.00</del> Save £6.00 <ins>£34.00</ins>", "4000"),
+        ("<span>-£6.00</span> " + rule("£40.00", "34.00"), "4000"),
+        ("£45.33 / l<br>" + rule("£40.00", "34.00"), "4000"),
         (rule("£40.00", "34.00") + " (£45.33 / l)", "4000"),
         (rule("£40.00", "34.00") + suffix("free delivery from 6 bottles"), "4000"),
     ],
@@ -101,8 +104,10 @@ def test_any_other_display_leaves_the_price_of_a_list(price_html):
     assert (row.price, row.own_price) == ("40.00", "")
 
 
-def test_a_saving_behind_the_price_is_no_discount():
-    row = listed("<del>56,00 £</del> <ins>40,00 £</ins> <span>Sconto 16,00 £ (29%)</span>", regular="5600")
+@pytest.mark.parametrize("layout", ["{struck} {prices}", "{prices} {struck}"])
+def test_a_saving_behind_the_price_is_no_discount(layout):
+    prices = "<ins>40,00 £</ins> <span>Sconto 16,00 £ (29%)</span>"
+    row = listed(layout.format(struck="<del>56,00 £</del>", prices=prices), regular="5600")
     assert (row.price, row.own_price) == ("40.00", "")
 
 
