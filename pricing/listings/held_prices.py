@@ -33,12 +33,15 @@ def hold(
     return unpriced
 
 
-def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
-    """Saves how many bottles the products have, which the shop's list does not tell. Call it after recording."""
+def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice]) -> None:
+    """Saves how many bottles the products have, unless we know a newer count. Call it after recording.
+
+    The shop's list does not tell that number, so it also counts in a webhook that the list has overtaken.
+    """
     for price in doubted:
-        if not list_waits.is_late(price, listings):
-            listing = Listing.objects.filter(merchant=merchant, source_id=price.source_id)
-            listing.exclude(quantity=price.quantity).update(quantity=price.quantity, counted_at=price.occurred_at)
+        listing = Listing.objects.filter(merchant=merchant, source_id=price.source_id)
+        outdated = listing.exclude(quantity=price.quantity).exclude(counted_at__gt=price.occurred_at)
+        outdated.update(quantity=price.quantity, counted_at=price.occurred_at)
 
 
 def _find_new_doubts(

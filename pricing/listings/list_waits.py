@@ -174,7 +174,7 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         return
 
     wait.entered_price = new.price if new.is_entered else None
-    wait.displayed_price = None
+    wait.displayed_price = wait.discounted_price = None
     if new.is_entered or is_awaited:
         wait.is_urgent = True
     if not is_awaited:  # if the product is back as it was, that no longer counts as replaced
@@ -185,7 +185,7 @@ def _note_display(
     wait: ListWait, new: Appearance, sent: PricePair, listing: Listing | None, *, is_restored: bool
 ) -> None:
     """Notes what the webhook of a waiting price displays, and which of the replaced appearances can still answer it."""
-    wait.displayed_price = sent.shown
+    wait.displayed_price, wait.discounted_price = sent.shown, sent.discounted
     displayed = new._replace(price=sent.shown or sent.entered, is_entered=False)
     replaced = [old for old in _list_replaced(wait) if not (old.is_entered and old.may_appear_as(displayed))]
 
@@ -254,7 +254,7 @@ def _quieten(wait: ListWait, listed: Appearance) -> None:
     earlier = dict.fromkeys(map(Appearance.from_json, [*wait.outdated, *wait.replaced]))
     wait.outdated = [old.as_json() for old in earlier if not old.may_appear_as(listed)][-MAX_REPLACED:]
     wait.replaced = []
-    wait.entered_price = wait.displayed_price = None
+    wait.entered_price = wait.displayed_price = wait.discounted_price = None
     wait.is_urgent = False
 
 
@@ -378,9 +378,10 @@ def _list_replaced(wait: ListWait) -> list[Appearance]:
 
 
 def _save(waits: Sequence[ListWait]) -> None:
+    prices = ["entered_price", "displayed_price", "discounted_price"]
     ListWait.objects.bulk_create(
         waits,
         update_conflicts=True,
         unique_fields=["merchant", "system_id"],
-        update_fields=["began_at", "replaced", "outdated", "entered_price", "displayed_price", "is_urgent", "asked_at"],
+        update_fields=["began_at", "replaced", "outdated", "is_urgent", "asked_at", *prices],
     )

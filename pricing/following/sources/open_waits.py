@@ -7,7 +7,7 @@ from datetime import datetime
 
 from jobs.scheduler.job import Run
 from pricing.listings import list_waits, recording, shown_price_rules, shown_prices, state
-from pricing.models import Merchant, PriceSource
+from pricing.models import Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.offers.services import INSTANT
 
@@ -37,24 +37,33 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
     locked = state.locking_rows().filter(merchant=merchant, system_id__any_of=system_ids)
     listings = {listing.source_id: listing for listing in locked}
     waits = list_waits.select_hopeless(now).filter(merchant=merchant, system_id__any_of=system_ids)
-    sent = {wait.system_id: PricePair(wait.entered_price, wait.displayed_price) for wait in waits}
+    by_system_id = {wait.system_id: wait for wait in waits}
 
     prices = []
     for listing in listings.values():
-        pair = sent.get(listing.system_id)
-        if pair and pair.entered:
-            pair = shown_price_rules.keep_new_rate(pair, state.price_pair(listing))
-            price = ListedPrice(
-                listing.source_id,
-                state.listing_details(listing),
-                pair.shown or pair.entered,
-                listing.currency,
-                (listing.occurred_at or now) + INSTANT,
-                system_id=listing.system_id,
-                pair=pair,
-            )
-            prices.append(price)
+        wait = by_system_id.get(listing.system_id)
+        if wait and wait.entered_price and not _repeats_discount(wait, listing):
+            prices.append(_read_waiting_price(wait, listing, now))
 
     settled = shown_prices.settle_without_list(merchant, prices, listings, has_lost_list=True)
     recording.record_prices(merchant=merchant, prices=settled.prices, has_arrivals=True, attributes={}, now=now)
-    list_waits.give_up(merchant, sent.keys())
+    list_waits.give_up(merchant, by_system_id.keys())
+
+
+def _repeats_discount(wait: ListWait, listing: Listing) -> bool:
+    """Returns whether the webhook has displayed the discounted price that the shop's list has given us."""
+    return wait.discounted_price is not None and wait.discounted_price == listing.discounted_price == listing.price
+
+
+def _read_waiting_price(wait: ListWait, listing: Listing, now: datetime) -> ListedPrice:
+    sent = PricePair(wait.entered_price, wait.displayed_price)
+    pair = shown_price_rules.keep_new_rate(sent, state.price_pair(listing))
+    return ListedPrice(
+        listing.source_id,
+        state.listing_details(listing),
+        pair.shown or pair.entered,
+        listing.currency,
+        (listing.occurred_at or now) + INSTANT,
+        system_id=listing.system_id,
+        pair=pair,
+    )

@@ -18,7 +18,7 @@ def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -
     current = list_waits.drop_lagging(merchant, answer.prices, read_at=answer.read_at)
     prices = shown_prices.settle_file(merchant, current, listings).prices
 
-    has_arrivals = not is_first_import(merchant, new_offers=len(prices), now=now)
+    has_arrivals = not is_first_import(merchant, new_offers=1, now=now)  # each product had a webhook of its own
     recording.record_prices(merchant=merchant, prices=prices, has_arrivals=has_arrivals, attributes={}, now=now)
     _mark_as_listed(merchant, prices)
 

@@ -7,7 +7,7 @@ list: see checks.py. No transaction is open during a download. A repeated check 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 import structlog
 from django.db import transaction
@@ -24,7 +24,7 @@ from pricing.models import ListWait, Merchant, PriceSource
 from pricing.tables.limits import UnreadableFileError
 
 log = structlog.get_logger(__name__)
-RETRY_DELAY = timedelta(seconds=15)  # if the shop names no time
+FIRST_RETRY_DELAY = timedelta(seconds=15)
 RETRY_FOR = timedelta(minutes=2)  # after a webhook. Then the whole list takes over, whose failures operators see
 
 
@@ -59,30 +59,28 @@ def check_products(source_id: int) -> None:
 def _handle_failure(
     source: PriceSource, merchant: Merchant, waits: Sequence[ListWait], error: Exception, *, requests: int
 ) -> None:
-    """Tries again soon after a passing failure, and otherwise asks for the whole list."""
+    """Tries again after a passing failure, and otherwise asks for the whole list."""
     now = timezone.now()
     product_requests.count_requests(merchant, requests, now=now)
-    delay = _find_retry_delay(error)
-    if delay is not None and now + delay <= min(wait.began_at for wait in waits) + RETRY_FOR:
+    waited = now - min((wait.asked_at for wait in waits if wait.asked_at), default=now)
+    delay = _find_retry_delay(error, waited)
+    if delay is not None and max(delay, waited) <= RETRY_FOR:
         product_requests.continue_asking(merchant, now=now, delay=delay)
-    else:
-        _ask_for_whole_list(source, merchant, now)
+        return
+
+    # A shop that refuses is read whole after each webhook, so its pages count towards the pace, once for each reading.
+    if delay is None and not early_readings.has_asked_since_last_check(source):
+        product_requests.count_requests(merchant, early_readings.count_pages(source) + 1, now=now)
+    early_readings.ask_for_list(merchant, now=now)
+    product_requests.stop_asking(merchant)
 
 
-def _find_retry_delay(error: Exception) -> timedelta | None:
-    """Returns None if the shop refuses or ignores the request, so that asking again would not help."""
+def _find_retry_delay(error: Exception, waited: timedelta) -> timedelta | None:
+    """Returns a delay that doubles with each failure, or None if the shop refuses or ignores the request."""
     if isinstance(error, HostBusyError):
         return error.wait
     if not isinstance(error, FetchError) or isinstance(error, DisallowedError):
         return None
     if error.is_missing or error.is_denied:
         return None
-    return max(timedelta(seconds=error.retry_after), RETRY_DELAY)
-
-
-def _ask_for_whole_list(source: PriceSource, merchant: Merchant, now: datetime) -> None:
-    """Asks for the list. Its pages count towards the pace, once for each reading."""
-    if not early_readings.has_asked_since_last_check(source):
-        product_requests.count_requests(merchant, early_readings.count_pages(source) + 1, now=now)
-    early_readings.ask_for_list(merchant, now=now)
-    product_requests.stop_asking(merchant)
+    return max(timedelta(seconds=error.retry_after), FIRST_RETRY_DELAY, waited)

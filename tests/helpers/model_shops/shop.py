@@ -115,7 +115,7 @@ class ModelShop:
     def pass_minutes(self, minutes: int) -> None:
         """Ages the waits, the unused webhooks and the next checks, and runs the job that looks after them."""
         passed = timedelta(minutes=minutes)
-        ListWait.objects.update(began_at=F("began_at") - passed)
+        ListWait.objects.update(began_at=F("began_at") - passed, asked_at=F("asked_at") - passed)
         Delivery.objects.filter(subscription__name="product-checking").update(visible_at=F("visible_at") - passed)
         for column in AGED_TIMES:
             PriceSource.objects.update(**{column: F(column) - passed})

@@ -98,6 +98,21 @@ def test_a_discount_that_cron_does_not_see_outlasts_a_purchase_and_a_cut(site):
     assert emailed(shop) == ["40.80", "34.00"]
 
 
+@gross_and_net
+@pytest.mark.parametrize(("displayed", "price"), [(20, "38.40"), (0, "48")])
+def test_without_its_list_a_discount_lasts_while_webhooks_display_it(site, entered, tax_factor, displayed, price):
+    shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
+    shop.discount = 20
+    shop.report_product(wine)
+    shop.settle()
+    with shop.failing_list(403):
+        shop.discount = displayed
+        shop.report_product(wine)
+        for _ in range(3):
+            shop.pass_minutes(16)
+    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: Decimal(price)}, 0)
+
+
 def test_a_net_shops_price_has_its_vat_once_a_webhook_has_displayed_it(site):
     shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
     reprice(shop, wine, 35)

@@ -8,8 +8,9 @@ import pytest
 from django.utils import timezone
 
 from pricing.following.sources import product_checks, services
-from pricing.listings import product_requests
+from pricing.listings import early_readings, product_requests
 from pricing.models import Arrival, CatalogueFile, CatalogueSettings, FetchHost, Listing, ListWait, PriceSource
+from pricing.offers.arrivals import BULK_OFFERS
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 from tests.helpers.pictures.shop import Answer
@@ -75,6 +76,15 @@ def test_a_new_product_is_an_arrival_and_counts_as_listed(site):
     assert not Listing.objects.filter(in_file=False).exists()
 
 
+def test_many_new_products_that_share_a_request_are_no_first_import(site):
+    shop = followed(site)
+    for number in range(100, 100 + BULK_OFFERS):
+        shop.products.append(new := simple(number, number, 30))
+        shop.report_creation(new)
+    shop.settle()
+    assert Arrival.objects.count() == BULK_OFFERS
+
+
 @pytest.mark.parametrize("hidden", [{"status": "private"}, {"has_password": True}])
 def test_a_variation_is_no_offer_if_visitors_cannot_find_its_product(site, hidden):
     shop = followed(site, wine := with_sizes(20, 1, 30, 60))
@@ -125,6 +135,25 @@ def test_a_shop_that_fails_for_a_moment_is_asked_again_for_the_product_alone(sit
     assert asked(site) == ["11"]
     shop.pass_minutes(1)
     assert (asked(site), shop.offers()) == (["11", "11"], shop.best_prices())
+
+
+def test_a_failing_shop_gets_longer_pauses_and_its_whole_list_delays_no_later_cut(site, monkeypatch):
+    monkeypatch.setattr(early_readings, "count_pages", lambda source: 500)
+    monkeypatch.setattr(early_readings, "PAUSE_PER_PAGE", timedelta(0))
+    shop = followed(site, wine := simple(11, 1, 30))
+    answer_products_with(site, Answer(status=502))
+    reprice(shop, wine, 25)
+    shop.settle()
+    requests = []
+    for _ in range(3):
+        shop.pass_minutes(1)
+        requests.append(asked(site))
+    assert requests == [["11", "11"], ["11", "11"], ["11", "11", "11", WHOLE_LIST]]
+
+    site.in_front = site.answer
+    reprice(shop, wine, 20)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 20
 
 
 def test_a_shop_that_asks_for_a_long_pause_gets_it_and_its_webhook_counts_after_half_an_hour(site):
@@ -202,6 +231,19 @@ def test_the_quantity_of_a_webhook_outlasts_the_answer_and_the_next_list(site):
         shop.settle()
         shop.check()
         assert Listing.objects.get(system_id="woocommerce/11").quantity == (stock or None)
+
+
+def test_the_quantity_of_a_webhook_counts_although_our_request_has_overtaken_it(site):
+    shop = followed(site, wine := simple(11, 1, 30))
+    outdated = shop.document(wine, wine.variants[0])
+    shop.report_product(wine)
+    with shop.late_webhooks():
+        wine.variants[0].stock = 1
+        shop.report_product(wine)
+        shop.settle()
+    shop.send("product.updated", outdated)
+    shop.settle()
+    assert Listing.objects.get(system_id="woocommerce/11").quantity == 1
 
 
 @pytest.mark.parametrize("ignores_include", [False, True])
