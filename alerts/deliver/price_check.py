@@ -214,7 +214,9 @@ class _Check:
         if row.alert.snoozed_until_rise:  # withdrawing would end the snooze
             return ""
         before = prices.memory_before(row)
-        if self.stored.has_unsent_news:  # the wine has left the alert since, and its return is news too
+        # The wine has left the alert since, and its return is news too. If a channel has sent the drop, the return
+        # gets its own notification, which all channels send.
+        if self.stored.has_unsent_news and not self.was_sent:
             before = before._replace(is_met=False)
         if self.is_off:
             return self._withdraw("", before)

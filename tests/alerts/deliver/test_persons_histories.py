@@ -159,6 +159,16 @@ def test_a_person_hears_each_news_once_in_known_corners(history, corner):
     assert history.person.seen
 
 
+@pytest.mark.parametrize(("late_way", "push_count", "email_count"), [(PUSH, 2, 3), (EMAIL, 3, 2)])
+def test_a_return_comes_once_on_each_way_if_only_one_has_told_the_drop_before(
+    history, late_way, push_count, email_count
+):
+    """Both ways tell the first price and the return. The late one leaves out the drop, which has ended."""
+    outage = [("set_away", (late_way,)), DROP, RISE, REDUCE, ("set_away", ())]
+    history.live([*begin(IMMEDIATE, PUSH), REDUCE, NEXT_DAY, *outage, NEXT_DAY])
+    assert history.person.seen == {PUSH: push_count, EMAIL: email_count}
+
+
 @pytest.mark.sampled
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + HISTORY_COUNT))
 def test_no_message_is_false_missed_or_repeated(history, seed):
