@@ -579,17 +579,19 @@ def test_a_tick_keeps_a_rise_that_the_history_does_not_have_yet(had_any_vintage)
     assert len(emails(*without_history)) == 1
 
 
-def test_unticking_keeps_the_time_at_which_news_that_was_held_back_is_due():
+@pytest.mark.parametrize("had_any_vintage", [False, True])
+def test_a_tick_keeps_the_time_at_which_news_that_was_held_back_is_due(had_any_vintage):
     _, own = list_vintages(2)
-    alert = ask(50, of=own, currency="GBP", any_vintage=True)
+    alert = ask(50, of=own, currency="GBP", any_vintage=had_any_vintage)
     assert emails() == []
     tomorrow = timezone.now() + timedelta(days=1)
     Alert.objects.update(snoozed_until=tomorrow)
     send_list({own: 45})
     assert emails() == []
 
-    edit(alert, any_vintage=False)
-    assert Alert.objects.get().recheck_at == tomorrow
+    edit(alert, any_vintage=not had_any_vintage)
+    memory = Alert.objects.get() if had_any_vintage else AlertMatch.objects.get(wine=own)
+    assert memory.recheck_at == tomorrow
 
 
 def test_a_stored_alert_whose_memory_is_still_in_its_row_keeps_it_when_it_loses_its_further_wines():
