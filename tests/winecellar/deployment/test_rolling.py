@@ -278,8 +278,12 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and would only warn of columns that were added since.
-        "all tables and columns exist",
+        # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column products_due_at of pricing_pricesource. "
+        "This code does not know the column products_paced_until of pricing_pricesource. "
+        "This code does not know the column asked_at of pricing_listwait. "
+        "This code does not know the column discounted_price of pricing_listwait. "
+        "This code does not know the column outdated of pricing_listwait.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
