@@ -16,8 +16,8 @@ from pricing.currencies.price_field import PriceField, set_currency
 from pricing.following.pasted.bottles import PageBottle, read_bottle
 from pricing.following.pasted.pins import Pin
 from pricing.following.pasted.shown_pins import can_find_again
-from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import format_size
 from pricing.names.details import UnclearVintageError, Vintage, read_vintage

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
-from pricing.following.product_pages.details import to_title
+from pricing.following.product_pages.variants.listing_details import to_title
 from pricing.following.shops.sitemap.products import PREFIX, PageListing, listing_id, load_listings, page_of_listing
 from pricing.models import AnyOffer, FollowedBottle, Listing, PriceSource, SitemapPage
 

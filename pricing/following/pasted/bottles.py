@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import Vintage
 from pricing.names.matching import Description, describe_listing

@@ -12,11 +12,11 @@ from urllib.parse import urlsplit
 
 from pricing.following.pasted.bottles import read_bottle
 from pricing.following.product_pages.addresses import chosen_options, options_in
-from pricing.following.product_pages.amounts import are_near
-from pricing.following.product_pages.captions import without_amount
-from pricing.following.product_pages.cases import MINIMUM_ORDER
-from pricing.following.product_pages.details import is_price_clear, read_details
+from pricing.following.product_pages.markup.prices import are_near
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.variants.cases import MINIMUM_ORDER
+from pricing.following.product_pages.variants.listing_details import is_price_clear, read_details
+from pricing.following.product_pages.wording.captions import without_amount
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.listed import ListingDetails
 from pricing.names.stated_terms import split_terms

@@ -13,9 +13,9 @@ from pricing.feeds.errors import FeedError
 from pricing.following.pasted import documents, stored
 from pricing.following.pasted.bottles import read_bottle
 from pricing.following.pasted.pins import Pin
-from pricing.following.product_pages.captions import read_caption
-from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
+from pricing.following.product_pages.variants.listing_details import read_details
+from pricing.following.product_pages.wording.captions import read_caption
 from pricing.following.sources.services import host_of
 from pricing.models import FollowedBottle
 from pricing.names.listed import ListedPrice, read_listing

@@ -12,14 +12,14 @@ from pricing.following.pasted import prices, publishing, stored
 from pricing.following.pasted.bottles import read_bottle
 from pricing.following.pasted.pins import Pin, Reading, change_variants
 from pricing.following.pasted.shown_pins import can_find_again, has_lost_sale_label
-from pricing.following.product_pages.bottles_left import has_stock_count
-from pricing.following.product_pages.captions import shown_packing, without_amount
-from pricing.following.product_pages.counts import without_other_counts
-from pricing.following.product_pages.details import read_details
+from pricing.following.product_pages.checks.tax_flag import WITHOUT_TAX
 from pricing.following.product_pages.document import clean_text
-from pricing.following.product_pages.places import read_label
 from pricing.following.product_pages.product import AmountPlace, Variant
-from pricing.following.product_pages.tax_flag import WITHOUT_TAX
+from pricing.following.product_pages.unmarked.places import read_label
+from pricing.following.product_pages.variants.listing_details import read_details
+from pricing.following.product_pages.wording.bottles_left import has_stock_count
+from pricing.following.product_pages.wording.captions import shown_packing, without_amount
+from pricing.following.product_pages.wording.counts import without_other_counts
 from pricing.models import AnyOffer, FollowedBottle, Wine
 from pricing.names.bottle_sizes import UnclearSizeError, find_packing
 from pricing.terms import Terms

@@ -17,12 +17,12 @@ from pricing.following.pasted.bottles import describe_variant, read_bottle
 from pricing.following.pasted.candidates import PinCandidates, is_near
 from pricing.following.pasted.shown_pins import find_again
 from pricing.following.product_pages.addresses import chosen_options, options_in, split_address
-from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.document import respace
 from pricing.following.product_pages.doubts import is_heading_of
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
-from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
-from pricing.following.product_pages.variations import is_variation
+from pricing.following.product_pages.variants.codes import contradict, find_by_codes, read_codes
+from pricing.following.product_pages.variants.listing_details import is_price_clear, read_details
+from pricing.following.product_pages.variants.woocommerce_form import is_variation
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.matching import SoughtWine
 from pricing.names.rewording import is_reworded

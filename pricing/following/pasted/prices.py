@@ -13,8 +13,8 @@ from pricing.currencies import exchange_rates
 from pricing.following.pasted import documents, stored
 from pricing.following.pasted.bottles import PageBottle, describe_bottle
 from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
-from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
+from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.listings import recording, removal
 from pricing.listings.wine_offers import row_time
 from pricing.models import FollowedBottle, Listing, Merchant, PastedPage, Wine

@@ -22,8 +22,8 @@ from pricing.following.pasted.bottles import PageBottle, describe_bottle, descri
 from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.pasted.pins import is_unambiguous
 from pricing.following.pasted.public_addresses import is_public_address
-from pricing.following.product_pages.details import is_price_clear
 from pricing.following.product_pages.product import Variant
+from pricing.following.product_pages.variants.listing_details import is_price_clear
 from pricing.listings import identify
 from pricing.listings.known_wines import KnownWines
 from pricing.models import IN_CATALOGUE, FollowedBottle, Listing, Merchant, PastedPage, Wine, WineAlias

@@ -10,7 +10,7 @@ from django.db.models import QuerySet
 from pricing.fetching.addresses import without_tracking
 from pricing.following.pasted import documents
 from pricing.following.product_pages.addresses import chosen_options, product_number, split_address, with_options
-from pricing.following.product_pages.variations import OPTION_PREFIX, chosen_attributes
+from pricing.following.product_pages.variants.woocommerce_form import OPTION_PREFIX, chosen_attributes
 from pricing.following.sources import services
 from pricing.models import Listing, Wine
 from pricing.names.bottle_sizes import BOTTLE_ML

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from pricing.following.product_pages.conditions import MAX_LINES_APART
+from pricing.following.product_pages.checks.members_and_codes import MAX_LINES_APART
 from pricing.following.product_pages.product import CHARGE, AmountPlace, PageProduct, Variant
 
 MAX_SHIFT = 5  # lines by which badges and notes may move a price

@@ -8,29 +8,30 @@ from functools import partial
 from selectolax.lexbor import LexborHTMLParser, SelectolaxError
 
 from pricing import labels
-from pricing.following.product_pages import shop_words, unmarked
 from pricing.following.product_pages.addresses import names_variant, split_address
-from pricing.following.product_pages.attributes import Attribute, read_attributes
-from pricing.following.product_pages.bottles_left import has_stock_count
-from pricing.following.product_pages.cases import read_minimum, sell_by, settle_case
-from pricing.following.product_pages.combination_form import CombinationForm, find_form
-from pricing.following.product_pages.counts import has_other_counts
+from pricing.following.product_pages.checks.doubtful_amounts import confirm_prices
+from pricing.following.product_pages.checks.price import check_prices
+from pricing.following.product_pages.checks.stock import check_stock, list_notices
+from pricing.following.product_pages.checks.tax_flag import has_unreliable_flag
+from pricing.following.product_pages.checks.terms import add_shown_terms, read_price_terms
 from pricing.following.product_pages.document import parse
-from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
-from pricing.following.product_pages.marked_up import confirm_prices
-from pricing.following.product_pages.own_part import OwnPart
-from pricing.following.product_pages.page_markup import PageMarkup
+from pricing.following.product_pages.markup.offers import VariantReader
+from pricing.following.product_pages.markup.shop_name import take_shop_name
+from pricing.following.product_pages.markup.summary import PageMarkup
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
-from pricing.following.product_pages.product_area import ProductArea, find_area
-from pricing.following.product_pages.shop_name import take_shop_name
-from pricing.following.product_pages.shown import ShownPrice, ShownPrices
-from pricing.following.product_pages.shown_price import check_prices
-from pricing.following.product_pages.shown_stock import check_stock, list_notices
-from pricing.following.product_pages.shown_terms import add_shown_terms, read_price_terms
-from pricing.following.product_pages.tax_flag import has_unreliable_flag
-from pricing.following.product_pages.variant_names import add_facts, name_group
-from pricing.following.product_pages.variants import VariantReader
-from pricing.following.product_pages.variations import read_variations
+from pricing.following.product_pages.unmarked import likely_prices
+from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
+from pricing.following.product_pages.variants.cases import read_minimum, sell_by, settle_case
+from pricing.following.product_pages.variants.facts import read_facts, read_marked_up_tags
+from pricing.following.product_pages.variants.names import add_facts, name_group
+from pricing.following.product_pages.variants.prestashop_form import CombinationForm, find_form
+from pricing.following.product_pages.variants.woocommerce_form import read_variations
+from pricing.following.product_pages.visible.amounts import ShownPrice, ShownPrices
+from pricing.following.product_pages.visible.own_part import OwnPart
+from pricing.following.product_pages.visible.product_area import ProductArea, find_area
+from pricing.following.product_pages.wording import shop_words
+from pricing.following.product_pages.wording.bottles_left import has_stock_count
+from pricing.following.product_pages.wording.counts import has_other_counts
 from pricing.origins.tags import join_tags
 from security.capped_process import CapExceededError, run_capped
 
@@ -65,11 +66,11 @@ def extract_product(body: bytes, content_type: str, url: str, *, may_read_text: 
 
     price_by_id = None
     if may_read_text and not markup.has_any_product:
-        price_by_id = unmarked.find_price_by_id(page, shown)
+        price_by_id = likely_prices.find_price_by_id(page, shown)
 
     heading = markup.subject.heading
     if may_read_text and not (markup.own_nodes or price_by_id):  # the first heading may be the shop's name
-        heading = unmarked.find_heading(page, shown) or heading
+        heading = likely_prices.find_heading(page, shown) or heading
     visible = _find_product(page, url, markup, shown, heading=heading)
 
     variant_reader = VariantReader(url, shown)
@@ -180,9 +181,9 @@ class _VisiblePage:
     def read_text(self, price_by_id: ShownPrice | None) -> PageProduct:
         """Makes a variant of each amount that may be the price. Raises UnreadablePageError."""
         other_products = self.markup.list_other_products()
-        area = unmarked.find_text_area(self.shown, self.product.name, other_products)
-        amounts = unmarked.list_amounts(self.shown, area, price_by_id)
-        reason = unmarked.find_refusal(
+        area = likely_prices.find_text_area(self.shown, self.product.name, other_products)
+        amounts = likely_prices.list_amounts(self.shown, area, price_by_id)
+        reason = likely_prices.find_refusal(
             self.product, self.shown, area, amounts, other_products=other_products, shop_names=self.markup.shop_names
         )
         if reason:

@@ -12,9 +12,9 @@ from typing import Self
 from pricing import labels
 from pricing.fetching.client import MAX_CRAWL_DELAY, DisallowedError, Download, FetchError, OversizedError, fetch
 from pricing.fetching.hosts import HostBusyError
-from pricing.following.product_pages.combinations import join_combinations
 from pricing.following.product_pages.product import PageProduct, UnreadablePageError
 from pricing.following.product_pages.reader import MAX_BYTES
+from pricing.following.product_pages.variants.prestashop_combinations import join_combinations
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import host_name

@@ -17,7 +17,7 @@ from pricing.catalogues.readers.rows import MAX_CATEGORY_LENGTH, limit_category
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
-from pricing.following.product_pages.attributes import Attribute, read_attributes
+from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
 from pricing.money import CENT
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
 from pricing.origins.tags import MAX_TAGS_LENGTH

@@ -11,7 +11,7 @@ from pricing.models import FollowedBottle
 
 @pytest.fixture(autouse=True)
 def _read_in_this_process(monkeypatch):
-    """A child process for each reading would double the time. test_reading.py covers it."""
+    """A child process for each reading would double the time. test_reader.py covers it."""
     monkeypatch.setattr(checks, "read_product", extract_product)
 
 

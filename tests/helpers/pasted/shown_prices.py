@@ -1,8 +1,8 @@
 """Reads pages that have a price both in their markup and in their text."""
 
-from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import UnreadablePageError
 from pricing.following.product_pages.reader import extract_product
+from pricing.following.product_pages.variants.listing_details import is_price_clear, read_details
 from tests.helpers.pasted.markup import offer, page, product
 
 

@@ -6,9 +6,9 @@ import pytest
 
 from pricing.following.pasted import stored
 from pricing.following.pasted.pins import Reading
-from pricing.following.product_pages.attributes import Attribute
-from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.reader import extract_product
+from pricing.following.product_pages.variants.attributes import Attribute
+from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.following.shops.sitemap.products import dump_listings, load_listings, read_listings
 from pricing.following.shops.webhook_fields import ProductTexts, describe
 from tests.helpers.catalogues.columns import size_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import zip_longest
 
-from pricing.following.product_pages.attributes import Attribute
+from pricing.following.product_pages.variants.attributes import Attribute
 
 ONLY_VARIANT = "Default Title"  # Shopify's name for the single variant of a product without variants
 OPTIONS = ("option1", "option2", "option3")

@@ -10,7 +10,7 @@ from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
-from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.product_pages.variants.attributes import read_attributes
 from pricing.following.shops.exports import strip_unpublished
 from pricing.following.shops.product_lines import IN_STOCK
 from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, validate
-from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.product_pages.variants.attributes import read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
 from pricing.following.shops.shopify import OPTIONS, name_options, variant_handle
 from pricing.names.listed import strip_html

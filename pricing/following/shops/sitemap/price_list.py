@@ -19,7 +19,7 @@ from pricing import labels
 from pricing.catalogues.readers.options import Format
 from pricing.fetching.client import FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
-from pricing.following.product_pages.details import to_title
+from pricing.following.product_pages.variants.listing_details import to_title
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import describe_missed_market, market_of
 from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of

@@ -17,12 +17,12 @@ from urllib.parse import urlsplit
 from pricing import labels
 from pricing.constants import TAX_UNKNOWN
 from pricing.following.product_pages.addresses import chosen_options, options_in
-from pricing.following.product_pages.amounts import are_near
-from pricing.following.product_pages.captions import name_with_options
-from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.document import respace
+from pricing.following.product_pages.markup.prices import are_near
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
-from pricing.following.product_pages.variant_codes import find_by_key, read_codes
+from pricing.following.product_pages.variants.codes import find_by_key, read_codes
+from pricing.following.product_pages.variants.listing_details import is_price_clear, read_details
+from pricing.following.product_pages.wording.captions import name_with_options
 from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.listed import read_listing

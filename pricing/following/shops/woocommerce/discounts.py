@@ -13,12 +13,12 @@ import operator
 import re
 from decimal import Decimal
 
-from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
-from pricing.following.product_pages.conditions import MAX_REDUCTION, has_condition
-from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, ProductArea
-from pricing.following.product_pages.reductions import PERCENTAGE
-from pricing.following.product_pages.shown import AmountKind, ShownPrice
+from pricing.following.product_pages.checks.members_and_codes import MAX_REDUCTION, has_condition
+from pricing.following.product_pages.checks.reductions import PERCENTAGE
+from pricing.following.product_pages.visible.amounts import AmountKind, ShownPrice
+from pricing.following.product_pages.visible.product_area import MAX_HTML_LENGTH, ProductArea
+from pricing.following.product_pages.wording import shop_words
+from pricing.following.product_pages.wording.captions import remove_known_words, shown_packing, without_amount
 from pricing.following.shops.woocommerce.price_html import list_prices, list_struck, read_area
 from pricing.money import CENT
 from pricing.money.amount_text import NUMBER, amount_of

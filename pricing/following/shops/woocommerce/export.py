@@ -18,7 +18,7 @@ from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import AS_ENTERED, RawRow, RejectedRow, Rows, validate
-from pricing.following.product_pages.attributes import Attribute, read_attributes
+from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
 from pricing.following.shops.exports import strip_unpublished
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
 from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE, system_id

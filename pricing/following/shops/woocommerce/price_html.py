@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from decimal import Decimal
 
-from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, ProductArea, area_of
-from pricing.following.product_pages.shown import AmountKind, ShownPrice
+from pricing.following.product_pages.visible.amounts import AmountKind, ShownPrice
+from pricing.following.product_pages.visible.product_area import MAX_HTML_LENGTH, ProductArea, area_of
 from pricing.money.tax_rates import round_to_cent
 
 # A shop may display four decimals or more. The reader of pages would take only the whole number.

@@ -11,7 +11,7 @@ from typing import Any
 from pricing.catalogues.readers.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import AS_SHOWN, RawRow, Rows, validate
-from pricing.following.product_pages.attributes import Attribute, read_attributes
+from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
 from pricing.following.shops.woocommerce import system_id
 from pricing.following.shops.woocommerce.terms import add_terms

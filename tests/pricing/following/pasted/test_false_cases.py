@@ -7,8 +7,9 @@ from unittest.mock import patch
 import pytest
 
 from alerts.models import Alert
-from pricing.following.product_pages import counts, shown
 from pricing.following.product_pages.reader import extract_product
+from pricing.following.product_pages.visible import amounts
+from pricing.following.product_pages.wording import counts
 from pricing.following.shops.sitemap import products, visits
 from pricing.models import AnyOffer, Arrival, FollowedBottle, Offer, PriceHistory
 from tests.helpers.pasted.checks import forget_notices
@@ -26,7 +27,7 @@ IN_LINE, BELOW = "<p>USD {} em até 6x sem juros", "<p>USD {}<p>6x sem juros"
 def taking_instalments_for_bottles():
     with (
         patch.object(counts, "_PHRASE", re.compile("(?!)")),
-        patch.object(shown, "is_instalment", return_value=False),
+        patch.object(amounts, "is_instalment", return_value=False),
         patch.object(products, "NEVER_CLEAR", None),
     ):
         yield

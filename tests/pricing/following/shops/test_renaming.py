@@ -7,7 +7,7 @@ import pytest
 
 from jobs.testing import published
 from pricing.events import OFFER_WITHDRAWN
-from pricing.following.product_pages.attributes import Attribute
+from pricing.following.product_pages.variants.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductTexts
 from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
 from pricing.following.shops.woocommerce.terms import read_price_range

@@ -6,8 +6,8 @@ from decimal import Decimal
 import pytest
 
 from pricing.feeds.strict_json import parse_json
-from pricing.following.product_pages.details import to_title
 from pricing.following.product_pages.reader import extract_product
+from pricing.following.product_pages.variants.listing_details import to_title
 from pricing.following.shops.shopify import webhook as shopify_webhook
 from pricing.following.shops.sitemap.products import read_listings
 from pricing.following.shops.webhook_fields import describe

@@ -9,9 +9,9 @@ from django.utils import timezone
 
 from pricing.following.pasted import checks, shop_lists
 from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, narrow, renew
-from pricing.following.product_pages.combinations import MAX_MISSES, join_combinations
-from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.reader import extract_product
+from pricing.following.product_pages.variants.listing_details import is_price_clear, read_details
+from pricing.following.product_pages.variants.prestashop_combinations import MAX_MISSES, join_combinations
 from pricing.following.shops.sitemap import visits
 from pricing.following.shops.sitemap.pacing import Pacing
 from pricing.following.shops.sitemap.products import read_listings
