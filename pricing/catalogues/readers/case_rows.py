@@ -51,7 +51,10 @@ class CaseRows:
         """
         if self._is_answered and not per:
             return row
-        column = self._find_doubtful_column(name, cells[self._size.place] or section_size, cells[self._pack.place])
+        size, pack = cells[self._size.place], cells[self._pack.place]
+        if not size and pack in ("", "1"):  # a row's own cells override its heading
+            size = section_size
+        column = self._find_doubtful_column(name, size, pack)
         if column is None:
             return row
 

@@ -84,6 +84,13 @@ def test_a_heading_may_say_what_is_sold():
     assert read_details(row).terms.bottles == 6
 
 
+@pytest.mark.parametrize("heading", ["OWC 6", "6/750ml", "6 x 75cl"])
+@pytest.mark.parametrize("pack", ["6", "6x75", "12/750"])
+def test_a_heading_does_not_say_that_the_pack_of_a_row_is_sold(heading, pack):
+    taken = take(table("Wine;Pack;Price", f"{heading};;", f"Hollin Barolo 2019;{pack};70"))
+    assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS], 1)
+
+
 def test_a_documented_format_has_no_question_but_its_terse_case_waits():
     rows = ("1,Hollin Barolo 2019 (OWC 6),,420 USD,", "2,Marten Rioja 2019,12/750,14 USD,")
     taken = take(table("id,title,size,price,image_link", *rows), format="google-text")
