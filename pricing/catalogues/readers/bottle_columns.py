@@ -18,7 +18,7 @@ from pricing.catalogues.readers.packs import (
 )
 from pricing.catalogues.readers.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
 from pricing.catalogues.readers.size_cells import SizeCells, complete_title
-from pricing.names.bottle_sizes import COUNT_MISSING
+from pricing.names.bottle_sizes import COUNT_MISSING, UNIT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
 from pricing.tables.columns import Column
@@ -55,9 +55,13 @@ class BottleColumns:
         self._completes_titles = completes_titles
         self._combine = lru_cache(CACHED_COMBINATIONS)(self._combine_cells)
 
-    def read(self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str) -> tuple[str, Bottles]:
-        """Returns the row's title, with a unit after its size, and its bottles."""
+    def read(
+        self, cells: BottleCells, unit: PriceUnit, *, title: str, measure: str, after_size: str
+    ) -> tuple[str, Bottles]:
+        """Returns the row's title, with a unit after its size, and its bottles. `after_size` is the next cell."""
         bottles = self._combine(cells, unit)
+        if self._sizes.is_contradicted(cells.size, names=(title, cells.section_size), unit_cell=after_size):
+            bottles = bottles._replace(unclear=UNIT_MISSING)
         if self._completes_titles:
             title, bottles = _add_title(title, bottles)
         if unit.per in (PER_BOTTLE, PER_ITEM):

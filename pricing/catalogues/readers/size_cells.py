@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_read_packing
+from pricing.catalogues.readers.packs import Bottles, read_count, read_pack, try_find_packing, try_read_packing
 from pricing.catalogues.readers.price_units import PriceUnit, read_unit_cell
-from pricing.catalogues.readers.size_units import ColumnUnits, find_usual_unit
+from pricing.catalogues.readers.size_units import ColumnUnits, find_usual_unit, list_bottle_sizes
 from pricing.names.bottle_sizes import (
     BOTTLE_ML,
     LITRE_FRACTIONS_ML,
@@ -84,6 +85,19 @@ class SizeCells:
         bottles = read_pack(cell)
         may_be_unknown_size = self._has_sizes and bottles.unclear and is_text(cell) and not read_unit_cell(cell).per
         return bottles._replace(size=cell) if names_size(cell) or may_be_unknown_size else bottles
+
+    def is_contradicted(self, cell: str, *, names: Sequence[str], unit_cell: str) -> bool:
+        """Returns whether a number has its unit only from the column, while its row gives it another one.
+
+        That is so for `300` among centilitres, if one of the `names` has “30cl”, or the `unit_cell` has “ml”.
+        """
+        number = "" if self._unit else _find_number_without_usual_unit(cell)
+        if not number:
+            return False
+        readings = list_bottle_sizes(number)
+        stated = [*map(try_find_packing, names), try_read_packing(add_unit(number, unit_cell))]
+        readings.pop(self._units.find(number), None)
+        return any(each.size_ml in readings.values() for each in stated if each)
 
     def _read_one_size(self, text: str) -> Bottles:
         """Adds the column's unit to a bare number, unless the number has that unit anyway."""
@@ -171,6 +185,13 @@ def _find_bare_number(text: str) -> str:
     if rest and remove_original_case(split_terms(rest)[1]):
         return ""
     return number[0]
+
+
+@lru_cache(maxsize=500)
+def _find_number_without_usual_unit(cell: str) -> str:
+    """Returns the number in “300” or “1/300”, but "" for “75”."""
+    number = _find_bare_number(_without_count(cell))
+    return "" if find_usual_unit(number) else number
 
 
 def _spell_magnum(text: str) -> str:

@@ -24,7 +24,7 @@ class ColumnUnits:
         proofs: Counter[str] = Counter()
         for number, count in Counter(numbers).items():
             usual = find_usual_unit(number)
-            if _list_possible_units(number) == [usual]:
+            if list(list_bottle_sizes(number)) == [usual]:
                 proofs[usual] += count
         self._units = _drop_strays(proofs + Counter(written))
         self._of_numbers = self._units.intersection(proofs)
@@ -36,7 +36,7 @@ class ColumnUnits:
             return usual
 
         likely = self._units | {usual or "l"}  # `5` alone is no size, but it looks like litres
-        units = [unit for unit in _list_possible_units(number) if unit in likely]
+        units = [unit for unit in list_bottle_sizes(number) if unit in likely]
         bottles = {try_read_packing(f"{number} {unit}") for unit in units}
         if len(bottles) != 1:
             return ""
@@ -53,9 +53,9 @@ def find_usual_unit(number: str) -> str:
     return next((unit for unit in UNITS if try_read_packing(f"{number} {unit}") == usual), "")
 
 
-def _list_possible_units(number: str) -> list[str]:
-    """Returns the units in which the number is the size of a bottle that exists."""
-    return [unit for unit in UNITS if try_read_packing(f"{number} {unit}")]
+def list_bottle_sizes(number: str) -> dict[str, int]:
+    """Returns the millilitres for each unit in which the number is the size of a bottle that exists."""
+    return {unit: bottle.size_ml for unit in UNITS if (bottle := try_read_packing(f"{number} {unit}"))}
 
 
 def _drop_strays(cell_counts: Counter[str]) -> set[str]:

@@ -67,6 +67,24 @@ def test_a_written_unit_counts_however_its_cell_is_worded(form):
     assert read("Size;Bottle price", form.format(750, "ml"), "75", "1500")[0] == [(1, 750), (1, 750), (1, 1_500)]
 
 
+@pytest.mark.parametrize(
+    ("usual", "lines", "expected"),
+    [
+        ("75", ["Kurano Sake 300ml;300;;12"], HELD),
+        ("75", ["Kurano Sake 30cl;1/300;;12"], HELD),
+        ("75", ["Kurano Sake;300;ml;12"], HELD),
+        ("750", ["Hollin Barolo 2019 Double Magnum;300;;420"], HELD),
+        ("750", ["Double Magnums;;;", "Hollin Barolo 2019;300;;420"], HELD),
+        ("75", ["Hollin Barolo 2019 Double Magnum;300;cl;420"], (1, 3_000)),
+        ("75", ["Magnums;;;", "Hollin Barolo 2019;300;;420"], (1, 3_000)),
+        ("75", ["Hollin Barolo 2019 Jeroboam;500cl;;420"], (1, 5_000)),
+    ],
+)
+def test_a_column_gives_no_number_a_unit_if_its_row_names_another(usual, lines, expected):
+    taken = take(table("Wine;Size;Unit;Bottle price", f"Marten Rioja 2019;{usual};;14", *lines))
+    assert [packing_of(row) for row in taken.raw] == [(1, 750), expected]
+
+
 def test_the_unit_in_the_name_of_a_column_leaves_no_doubt():
     assert read("Size (cl);Price", "75", "500", "1500")[0] == [(1, 750), (1, 5_000), (1, 15_000)]
 
