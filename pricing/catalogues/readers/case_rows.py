@@ -43,17 +43,17 @@ class CaseRows:
         self.waiting: list[RawRow] = []
         self.column, self.cell = title, ""
 
-    def check(self, row: RawRow, cells: Sequence[str], *, name: str, section_size: str, per: str) -> RawRow:
+    def check(self, row: RawRow, cells: Sequence[str], *, name: str, heading: str, per: str) -> RawRow:
         """Returns the row, marked as unclear if we would divide a price that may be for one bottle.
 
-        `name` is the row's title as its merchant wrote it. `per` is "" unless a cell says something vague about the
-        price, such as “Each”. No answer about the price's column overrides such a cell.
+        `name` is the row's title as its merchant wrote it, and `heading` the one that names its size. `per` is ""
+        unless a cell says something vague about the price, such as “Each”. No answer overrides such a cell.
         """
         if self._is_answered and not per:
             return row
         size, pack = cells[self._size.place], cells[self._pack.place]
-        if not size and pack in ("", "1"):  # a row's own cells override its heading
-            size = section_size
+        if heading and not size and pack in ("", "1"):  # a row's own cells override its heading
+            name = f"{heading}: {name}"
         column = self._find_doubtful_column(name, size, pack)
         if column is None:
             return row

@@ -86,7 +86,7 @@ def _read_price_context(price: Column) -> Context:
     """Returns what the name of the price column states: “£ in bond”, “Magnum price”."""
     name = read_name(price.name)
     size = "" if name.per else sections.read_size(price.name)
-    return Context(name.currency, pack=find_pack(name.whole), size=size, terms=name.terms)
+    return Context(name.currency, pack=find_pack(name.whole), size=size, size_text=size, terms=name.terms)
 
 
 def _footers(sheet: Sheet) -> Iterator[str]:

@@ -19,6 +19,7 @@ from pricing.tables.kinds import COLOUR_WORD
 MAX_LENGTH = 300
 MAX_OTHER_WORDS = 3  # beside a size in a heading: “Red Bordeaux in magnums”
 UNCLEAR_SIZE = "large or small bottle"  # makes a row wait, unless it names its size
+_UNTIL_REPLACED = ("size", "size_text", "colour", "vintage")  # a new heading ends these in the outer ones
 _PRICES = re.compile(r"price|preis|prix|tarif|precio|prezz|listino|prijs|prijzen|\bpris|hinna|hinta")
 _OTHER_TOPICS = re.compile(
     r"deliver|shipping|carriage|discount|minimum|\borders?\b|storage|versand|liefer|rabatt|mindest|livraison|franco"
@@ -43,6 +44,7 @@ class Context(NamedTuple):
     per: str = ""  # PER_BOTTLE or PER_CASE
     pack: str = ""
     size: str = ""
+    size_text: str = ""  # what has given `size`, as the merchant wrote it
     colour: str = ""
     vintage: str = ""
     producer: str = ""
@@ -93,8 +95,10 @@ def read_heading(text: str) -> Context:
     is_producer = bool(_PRODUCER.match(words)) and len(words.split()) <= 2 * MAX_OTHER_WORDS
     stated = read_title(text)
     is_colour = len(colours) == 1 and len(words.split()) <= MAX_OTHER_WORDS and not is_producer
+    size = "" if stated.per or is_producer else read_size(text)
     return stated._replace(
-        size="" if stated.per or is_producer else read_size(text),
+        size=size,
+        size_text=text[:MAX_LENGTH] if size else "",
         colour=colours[0].removesuffix("s")
         if is_colour and not re.search(r"\b(?:and|und|et|e|y|en)\b|[&/]", text)
         else "",
@@ -139,7 +143,7 @@ class Sections:
     def enter(self) -> Context:
         """Returns the context of the rows below the headings that were added."""
         new = list(self.new.values())
-        ended = {name: "" for name in ("size", "colour", "vintage") if any(getattr(each, name) for each in new)}
+        ended = {name: "" for name in _UNTIL_REPLACED if any(getattr(each, name) for each in new)}
         self.levels = [each._replace(**ended) for each in self.levels[: -len(new)]] + new  # type: ignore[arg-type]
         self.new = {}
         return combine((self.outer, *self.levels))

@@ -84,6 +84,15 @@ def test_a_heading_may_say_what_is_sold():
     assert read_details(row).terms.bottles == 6
 
 
+@pytest.mark.parametrize("heading", ["OWC 6", "12/750ml", "6er Holzkiste"])
+def test_any_other_case_in_a_heading_waits_for_an_answer(heading):
+    data = table("Wine;Price", f"{heading};", "Hollin Barolo 2019;70", "Magnums;", "Marten Rioja 2019;30")
+    taken = take(data)
+    assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS, ""], 1)
+    answered = take(data, chosen_columns={"": {"price": "price"}})
+    assert [read_details(row).terms.is_case for row in answered.raw] == [True, False]
+
+
 @pytest.mark.parametrize("heading", ["OWC 6", "6/750ml", "6 x 75cl"])
 @pytest.mark.parametrize("pack", ["6", "6x75", "12/750"])
 def test_a_heading_does_not_say_that_the_pack_of_a_row_is_sold(heading, pack):
