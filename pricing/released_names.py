@@ -1,12 +1,13 @@
 """Lists this package's names of earlier releases, in the tables that jobs/lib/released_names.py describes."""
 
 MOVED = {
-    "pricing.catalogues.delimited": "pricing.catalogues.readers.csv_rows",
+    "pricing.catalogues.delimited": "pricing.catalogues.readers.building.builder",
     "pricing.catalogues.options": "pricing.catalogues.readers.options",
+    "pricing.catalogues.readers.csv_rows": "pricing.catalogues.readers.building.builder",
     "pricing.catalogues.reading": "pricing.catalogues.readers.open_catalogue",
     "pricing.catalogues.rows": "pricing.catalogues.readers.rows",
     "pricing.catalogues.stream": "pricing.tables.text_stream",
-    "pricing.catalogues.xml_rows": "pricing.catalogues.readers.xml_rows",
+    "pricing.catalogues.xml_rows": "pricing.catalogues.readers.product_lists.xml_products",
     "pricing.currencies.amounts": "pricing.money.amounts",
     "pricing.currencies.money": "pricing.money.conversion",
     "pricing.feed_models": "pricing.models",
@@ -27,10 +28,10 @@ MOVED = {
 }
 PACKAGES = {"pricing.feeds.shops", "pricing.shops", "pricing.sources"}
 RENAMED = {
-    "pricing.catalogues.delimited.read_named": "pricing.catalogues.readers.csv_rows.read",
+    "pricing.catalogues.delimited.read_named": "pricing.catalogues.readers.building.builder.read",
     "pricing.catalogues.rows.Raw": "pricing.catalogues.readers.rows.RawRow",
     "pricing.catalogues.rows.Rejected": "pricing.catalogues.readers.rows.RejectedRow",
-    "pricing.catalogues.xml_rows.products": "pricing.catalogues.readers.xml_rows.read_products",
+    "pricing.catalogues.xml_rows.products": "pricing.catalogues.readers.product_lists.xml_products.read_products",
     "pricing.feeds.canonical.Delivery": "pricing.feeds.observations.ObservationBatch",
     "pricing.feeds.shops.Brought": "pricing.following.shops.webhook_fields.ShopUpdate",
     "pricing.listings.matching.ListedPrice": "pricing.names.listed.ListedPrice",

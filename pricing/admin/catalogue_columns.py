@@ -20,7 +20,7 @@ from django.utils import timezone
 
 from pricing import labels
 from pricing.catalogues import column_choices, sheet_summaries
-from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
+from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.catalogues.row_source import FileRefusedError
@@ -33,7 +33,7 @@ from pricing.tables.sheets import Row
 MAX_COLUMNS_ON_PAGE = 80
 MAX_SHEETS_ON_PAGE = 20
 COLUMNS_IN_PART = MAX_COLUMNS_ON_PAGE // 2  # of a wide sheet, beside those that each part shows
-StoredSheet = Mapping[str, Any]  # see catalogues/readers/sheet_reports.py
+StoredSheet = Mapping[str, Any]  # see catalogues/readers/report/sheets.py
 
 
 class SheetForm(ColumnChoiceForm):

@@ -13,8 +13,8 @@ from django.db import transaction
 
 from pricing import labels
 from pricing.catalogues import files, row_source
-from pricing.catalogues.readers.columns import PRICE_KINDS, SEVERAL_KINDS
-from pricing.catalogues.readers.layout import column_keys
+from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
+from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name

@@ -16,7 +16,7 @@ from django.db.models import Exists, OuterRef, Q
 
 from pricing import callbacks
 from pricing.catalogues import leases
-from pricing.catalogues.readers.layout import column_keys
+from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.corrections.errors import CorrectionError
 from pricing.corrections.services import merge
 from pricing.listings import identify, services, wine_store

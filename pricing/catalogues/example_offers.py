@@ -8,7 +8,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from pricing import labels
-from pricing.catalogues.readers.example_rows import PickedRow
+from pricing.catalogues.readers.report.examples import PickedRow
 from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.money.amounts import format_money

@@ -10,9 +10,9 @@ from datetime import datetime
 from decimal import Decimal
 
 from pricing import labels
-from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available, read_quantity
-from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.prices import (
+from pricing.catalogues.readers.building.listing_details import read_details
+from pricing.catalogues.readers.cells.availability import UnclearAvailabilityError, is_available, read_quantity
+from pricing.catalogues.readers.cells.prices import (
     InvalidCurrencyError,
     InvalidPriceError,
     is_formula_error,
@@ -20,7 +20,7 @@ from pricing.catalogues.readers.prices import (
     read_currency,
     read_price,
 )
-from pricing.catalogues.readers.row_details import read_details
+from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import AS_ENTERED, AS_SHOWN, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.models import CatalogueFile

@@ -20,13 +20,13 @@ from pricing.catalogues import example_offers
 from pricing.catalogues.completeness import ListOutline
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
-from pricing.catalogues.readers.availability import is_sold_out, is_unavailable
+from pricing.catalogues.readers.cells.availability import is_sold_out, is_unavailable
+from pricing.catalogues.readers.cells.prices import is_amount, is_no_price
+from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.prices import is_amount, is_no_price
+from pricing.catalogues.readers.report.sheets import SheetReport
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.readers.scanned_sheet import KeepAlive, do_nothing
-from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
 from pricing.constants import TAX_UNKNOWN

@@ -9,12 +9,12 @@ from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.catalogues import example_offers
 from pricing.catalogues.example_offers import ShownOffer
-from pricing.catalogues.readers.case_examples import MAX_COUNTED
+from pricing.catalogues.readers.building.case_examples import MAX_COUNTED
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import Format
 from pricing.tables.columns import Column
 
-Sheets = Sequence[Mapping[str, Any]] | None  # see readers/sheet_reports.py
+Sheets = Sequence[Mapping[str, Any]] | None  # see readers/report/sheets.py
 
 
 class SheetSummary(NamedTuple):

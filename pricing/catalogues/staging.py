@@ -40,8 +40,8 @@ WHERE l.merchant_id = %(merchant)s AND (l.in_file OR %(is_whole_shop)s AND l.sys
   AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
 """
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
-# readers/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or with its
-# ditto mark. After an upgrade, also those whose row has become unclear, and has another ID for that reason.
+# readers/building/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or
+# with its ditto mark. After an upgrade, also those whose row has become unclear, and has another ID for that reason.
 GONE_LOTS = """
 SELECT l.source_id FROM pricing_listing l
 WHERE l.merchant_id = %(merchant)s AND l.in_file

@@ -6,17 +6,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import BinaryIO
 
-from pricing.catalogues.readers import sections
-from pricing.catalogues.readers.columns import KINDS, NAME_DETAILS, PRODUCER_KINDS, SEVERAL_KINDS, SIDE_FIELDS
-from pricing.catalogues.readers.drink_columns import Categories, find_drink_columns
-from pricing.catalogues.readers.full_names import FullNames
-from pricing.catalogues.readers.lookalikes import Lookalikes
-from pricing.catalogues.readers.name_columns import find_name_columns
+from pricing.catalogues.readers.building.full_names import FullNames
+from pricing.catalogues.readers.building.lookalikes import Lookalikes
+from pricing.catalogues.readers.cells import sections
+from pricing.catalogues.readers.cells.packs import try_find_packing
+from pricing.catalogues.readers.columns.drinks import Categories, find_drink_columns
+from pricing.catalogues.readers.columns.kinds import KINDS, NAME_DETAILS, PRODUCER_KINDS, SEVERAL_KINDS, SIDE_FIELDS
+from pricing.catalogues.readers.columns.names import find_name_columns
+from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.packs import try_find_packing
-from pricing.catalogues.readers.questions import ask_if_in_name
+from pricing.catalogues.readers.questions.about_columns import ask_if_in_name
 from pricing.catalogues.readers.rows import RawRow
-from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.names.details import find_years
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
 from pricing.tables.limits import FileLimits, UnreadableFileError

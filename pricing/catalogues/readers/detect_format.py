@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from pricing.catalogues.readers.options import FileSettings, Format
 from pricing.catalogues.readers.product_lists import google, vivino, wine_searcher
-from pricing.catalogues.readers.xml_rows import DOCUMENT_TYPE
+from pricing.catalogues.readers.product_lists.xml_products import DOCUMENT_TYPE
 from pricing.tables.headers import normalize_name
 from pricing.tables.limits import MAX_HEADER_LINE, UnreadableFileError
 from pricing.tables.text_stream import HEAD_LENGTH, Text

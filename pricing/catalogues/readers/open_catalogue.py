@@ -12,20 +12,25 @@ from datetime import datetime
 from itertools import chain
 from typing import BinaryIO
 
-from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
+from pricing.catalogues.readers.building.builder import RowBuilder, TableFormat
+from pricing.catalogues.readers.building.duplicates import Duplicates
+from pricing.catalogues.readers.columns.guesses import guess_columns, recognize_with_brand
+from pricing.catalogues.readers.columns.layout import Layout, read_layout
+from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.detect_format import detect_format, reject_unsupported
-from pricing.catalogues.readers.duplicates import Duplicates
-from pricing.catalogues.readers.example_rows import ExampleRows
-from pricing.catalogues.readers.guesses import guess_columns, recognize_with_brand
-from pricing.catalogues.readers.last_reading import LastReading, StoredSheets
-from pricing.catalogues.readers.layout import Layout, read_layout
 from pricing.catalogues.readers.options import JSON_FORMATS, FileSettings, Format
-from pricing.catalogues.readers.other_readings import ask_about_name, ask_about_price, ask_about_unit
 from pricing.catalogues.readers.product_lists import google, vivino, wine_searcher
-from pricing.catalogues.readers.questions import Question, ask_about_kept, ask_about_lookalikes, find_questions
+from pricing.catalogues.readers.questions.about_columns import (
+    Question,
+    ask_about_kept,
+    ask_about_lookalikes,
+    find_questions,
+)
+from pricing.catalogues.readers.questions.last_reading import LastReading, StoredSheets
+from pricing.catalogues.readers.questions.other_readings import ask_about_name, ask_about_price, ask_about_unit
+from pricing.catalogues.readers.report.examples import ExampleRows
+from pricing.catalogues.readers.report.sheets import SheetReport, describe_sheet
 from pricing.catalogues.readers.rows import Rows
-from pricing.catalogues.readers.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
-from pricing.catalogues.readers.sheet_reports import SheetReport, describe_sheet
 from pricing.constants import TAX_UNKNOWN
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet

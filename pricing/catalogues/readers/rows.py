@@ -12,7 +12,7 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from pricing import labels
-from pricing.catalogues.readers.size_in_ids import write_pack
+from pricing.catalogues.readers.cells.size_in_ids import write_pack
 from pricing.listings.same_rows import DERIVED_ID_PREFIX
 from pricing.origins.tags import join_tags
 

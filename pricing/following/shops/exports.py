@@ -1,6 +1,6 @@
 """Treats the rows of all shop systems' exports alike. Pure."""
 
-from pricing.catalogues.readers.availability import NOT_PUBLISHED
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.rows import RawRow
 
 

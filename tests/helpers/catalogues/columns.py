@@ -2,7 +2,7 @@
 
 from django.urls import reverse
 
-from pricing.catalogues.readers.packs import is_pack
+from pricing.catalogues.readers.cells.packs import is_pack
 from pricing.models import CatalogueSettings
 from pricing.names.bottle_sizes import COUNT_MISSING
 from tests.helpers.catalogues.importing import csv, taken

@@ -12,8 +12,8 @@ import openpyxl
 
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.report.sheets import SheetReport
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.tables.limits import FileLimits, UnreadableFileError
 
 NOW = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)

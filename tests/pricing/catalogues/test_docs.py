@@ -6,9 +6,9 @@ import pytest
 from django.conf import settings
 
 from pricing.catalogues.importer import MAX_ROWS_OF_NAME
-from pricing.catalogues.readers.availability import AVAILABLE_WORDS, UNAVAILABLE_WORDS
-from pricing.catalogues.readers.case_rows import MAX_FEW_CASES, ROWS_PER_CASE
-from pricing.catalogues.readers.columns import PRICE_KINDS
+from pricing.catalogues.readers.building.unclear_cases import MAX_FEW_CASES, ROWS_PER_CASE
+from pricing.catalogues.readers.cells.availability import AVAILABLE_WORDS, UNAVAILABLE_WORDS
+from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
 from pricing.catalogues.readers.product_lists.wine_searcher import WINE_SEARCHER_ORDER
 from pricing.catalogues.readers.rows import MAX_ID_LENGTH
 from pricing.tables.decoding import ENCODINGS

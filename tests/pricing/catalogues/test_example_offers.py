@@ -8,7 +8,7 @@ from django.urls import reverse
 
 from pricing import labels
 from pricing.catalogues import column_choices, report
-from pricing.catalogues.readers import example_rows
+from pricing.catalogues.readers.report import examples
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
 from tests.helpers.catalogues.columns import RIGHTS, open_choice, table
 from tests.helpers.catalogues.importing import csv, go_on, taken
@@ -35,7 +35,7 @@ def shown_offers(response):
 
 @pytest.mark.parametrize("rows_at_once", [2, 100])
 def test_the_cheapest_and_the_dearest_are_bottles_of_wine_in_stock(monkeypatch, rows_at_once):
-    monkeypatch.setattr(example_rows, "ROWS_AT_ONCE", rows_at_once)
+    monkeypatch.setattr(examples, "ROWS_AT_ONCE", rows_at_once)
     data = table(
         "Wine;Size;Price;Stock",
         *["Marten Rioja 2019;75cl;30,00;5"] * 3,

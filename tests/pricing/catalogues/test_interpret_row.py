@@ -4,7 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available
+from pricing.catalogues.readers.cells.availability import UnclearAvailabilityError, is_available
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import interpret

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from pricing.catalogues import row_interpreter
-from pricing.catalogues.readers import guesses
+from pricing.catalogues.readers.columns import guesses
 from pricing.listings import services
 from pricing.models import Listing, PriceHistory, Wine
 from pricing.tables.columns import Column

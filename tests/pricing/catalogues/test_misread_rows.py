@@ -6,10 +6,10 @@ from unittest.mock import patch
 import pytest
 
 from jobs.testing import run_job
-from pricing.catalogues.readers.bottle_columns import BottleColumns
-from pricing.catalogues.readers.case_rows import CaseRows
-from pricing.catalogues.readers.packs import Bottles
-from pricing.catalogues.readers.size_units import ColumnUnits
+from pricing.catalogues.readers.building.unclear_cases import CaseRows
+from pricing.catalogues.readers.cells.bottles import BottleColumns
+from pricing.catalogues.readers.cells.packs import Bottles
+from pricing.catalogues.readers.cells.size_units import ColumnUnits
 from pricing.models import AnyOffer, Arrival, Merchant, Wine
 from pricing.names import titles
 from tests.helpers.catalogues.importing import csv, taken

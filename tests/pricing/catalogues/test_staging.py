@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 
 from pricing.catalogues import staging
 from pricing.catalogues.prefetcher import Prefetcher
-from pricing.catalogues.readers import duplicates
-from pricing.catalogues.readers.duplicates import DigestMap
+from pricing.catalogues.readers.building import duplicates
+from pricing.catalogues.readers.building.duplicates import DigestMap
 from pricing.catalogues.readers.rows import RawRow
 
 # What CSV quotes, what COPY's other form escapes, what ends COPY's input, what would be NULL in either.

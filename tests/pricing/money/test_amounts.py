@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing import labels
-from pricing.catalogues.readers.prices import InvalidCurrencyError, read_currency, read_price
+from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency, read_price
 from pricing.currencies.price_field import PriceField
 from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 from pricing.money.amounts import read_amount

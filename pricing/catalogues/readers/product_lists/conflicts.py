@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from pricing.catalogues.readers.product_lists.xml_products import Product
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.readers.xml_rows import Product
 
 
 def find_conflict(product: Product, source_id: str, fields: Mapping[str, str]) -> RejectedRow | None:

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import datetime
 
-from pricing.catalogues.readers import xml_rows
-from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_other_sale
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_other_sale
+from pricing.catalogues.readers.cells.packs import add_measure, read_pack
+from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, has_expired
+from pricing.catalogues.readers.cells.size_in_ids import write_pack
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.packs import add_measure, read_pack
+from pricing.catalogues.readers.product_lists import xml_products
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
+from pricing.catalogues.readers.product_lists.xml_products import Product
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_id, validate
-from pricing.catalogues.readers.sales import UnclearDatesError, current_price, has_expired
-from pricing.catalogues.readers.size_in_ids import write_pack
-from pricing.catalogues.readers.xml_rows import Product
 from pricing.origins.tags import TagTopic, write_tags
 from pricing.tables.text_stream import Text
 
@@ -37,7 +37,7 @@ _GOOGLE_PATHS = (
 
 
 def read_google(text: Text, settings: FileSettings, now: datetime) -> Rows:
-    for product in xml_rows.read_products(
+    for product in xml_products.read_products(
         text, elements=("item", "entry"), wanted=_GOOGLE_PATHS, prefixes={GOOGLE_NAMESPACE: "g:"}
     ):
         yield _read_google_product(product, now)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from pricing.catalogues.readers import xml_rows
+from pricing.catalogues.readers.cells.packs import read_pack
+from pricing.catalogues.readers.cells.size_in_ids import write_pack
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.packs import read_pack
+from pricing.catalogues.readers.product_lists import xml_products
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
-from pricing.catalogues.readers.size_in_ids import write_pack
 from pricing.tables.text_stream import Text
 
 VIVINO_ROOT = "vivino-product-list"
@@ -24,7 +24,7 @@ _VIVINO_PATHS = ("bottles@size", *_FIELDS, *_TAG_PATHS, *(f"{place}{name}" for p
 
 def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
     """Yields a row for each product. Its price is for all bottles of the quantity, and has no currency."""
-    for product in xml_rows.read_products(text, elements=("product",), wanted=_VIVINO_PATHS):
+    for product in xml_products.read_products(text, elements=("product",), wanted=_VIVINO_PATHS):
         get = product.texts.get
         extras = {name: next((found for place in _PLACES if (found := get(place + name))), "") for name in _EXTRAS}
         title = get("product-name", "")

@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from datetime import datetime
 
-from pricing.catalogues.readers import xml_rows
-from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_other_sale
-from pricing.catalogues.readers.columns import ColumnNames, kinds_named
-from pricing.catalogues.readers.csv_rows import TableFormat
+from pricing.catalogues.readers.building.builder import TableFormat
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_other_sale
+from pricing.catalogues.readers.cells.tax import read_tax_cell, to_fields
+from pricing.catalogues.readers.columns.kinds import ColumnNames, kinds_named
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.product_lists import xml_products
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
-from pricing.catalogues.readers.tax_cells import read_tax_cell, to_fields
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.text_stream import Text
 
@@ -50,7 +50,7 @@ TABLE = TableFormat(kinds_named(_WINE_SEARCHER_NAMES), fixed=WINE_SEARCHER_ORDER
 def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) -> Rows:
     """Yields the products. A price is for the whole `unit-size`, such as `6 x 75cl`, and has no currency."""
     wanted = [path for paths in _WINE_SEARCHER_PATHS.values() for path in paths] + list(_TAG_PATHS)
-    for product in xml_rows.read_products(text, elements=("row", "wine", "item", "product"), wanted=wanted):
+    for product in xml_products.read_products(text, elements=("row", "wine", "item", "product"), wanted=wanted):
         texts = product.texts
         # The fields have the names of RawRow's.
         values = {

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.catalogues.readers.availability import NO, YES
-from pricing.catalogues.readers.columns import KINDS, SIDE_FIELDS
+from pricing.catalogues.readers.cells.availability import NO, YES
+from pricing.catalogues.readers.cells.packs import try_read_packing
+from pricing.catalogues.readers.columns.kinds import KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.packs import try_read_packing
 from pricing.catalogues.readers.rows import FROM_OPTION, RawRow
 from pricing.following.product_pages.variants.sizes import (
     SizeInDoubtError,

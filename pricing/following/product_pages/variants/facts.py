@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from selectolax.lexbor import LexborNode
 
-from pricing.catalogues.readers.columns import KINDS
+from pricing.catalogues.readers.columns.kinds import KINDS
 from pricing.following.product_pages.document import clean_text
 from pricing.following.product_pages.markup.formats import Node, list_of, nodes_of, text_of
 from pricing.following.product_pages.variants.attributes import Attribute

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from functools import lru_cache
 
-from pricing.catalogues.readers.packs import MAX_USUAL_PACK, try_find_packing, try_read_packing
+from pricing.catalogues.readers.cells.packs import MAX_USUAL_PACK, try_find_packing, try_read_packing
 from pricing.following.product_pages.wording import shop_words
 from pricing.following.product_pages.wording.captions import PER_BOTTLE, shown_packing
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle

@@ -5,9 +5,9 @@ from __future__ import annotations
 from contextlib import suppress
 from datetime import datetime
 
-from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_hidden, read_quantity
-from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
-from pricing.catalogues.readers.layout import Layout
+from pricing.catalogues.readers.building.builder import RowBuilder, TableFormat
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_hidden, read_quantity
+from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.following.product_pages.variants.attributes import read_attributes

@@ -13,7 +13,7 @@ from urllib.parse import urljoin, urlsplit
 
 from django.conf import settings
 
-from pricing.catalogues.readers import xml_rows
+from pricing.catalogues.readers.product_lists import xml_products
 from pricing.fetching.addresses import to_ascii
 from pricing.fetching.client import DisallowedError, FetchError, load_robots
 from pricing.following.shops.downloader import Downloader
@@ -124,7 +124,7 @@ def read_entries(body: bytes, address: str) -> Iterator[tuple[bool, SitemapEntry
     root = _ROOT.search(text.head, 0, 2_000)
     entries: Iterator[dict[str, str]]
     if root:
-        elements = xml_rows.read_products(text, elements=("url", "sitemap"), wanted=("loc", "lastmod", "image/loc"))
+        elements = xml_products.read_products(text, elements=("url", "sitemap"), wanted=("loc", "lastmod", "image/loc"))
         entries = (each.texts for each in elements)
     elif text.head.startswith(("http://", "https://")):
         entries = ({"loc": line.strip()} for line in text.lines())

@@ -12,10 +12,10 @@ from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 
-from pricing.catalogues.readers.availability import NOT_PUBLISHED, read_quantity
-from pricing.catalogues.readers.columns import KINDS
-from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
-from pricing.catalogues.readers.layout import Layout
+from pricing.catalogues.readers.building.builder import RowBuilder, TableFormat
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, read_quantity
+from pricing.catalogues.readers.columns.kinds import KINDS
+from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import AS_ENTERED, RawRow, RejectedRow, Rows, validate
 from pricing.following.product_pages.variants.attributes import Attribute, read_attributes

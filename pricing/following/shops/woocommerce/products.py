@@ -8,7 +8,7 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-from pricing.catalogues.readers.availability import NOT_PUBLISHED
+from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import AS_SHOWN, RawRow, Rows, validate
 from pricing.following.product_pages.variants.attributes import Attribute, read_attributes

@@ -1,0 +1,370 @@
+"""Turns the rows of a sheet into those of a price list. Pure.
+
+A row is read completely or rejected with its line.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from operator import itemgetter
+
+from pricing.catalogues.readers.building.case_examples import CaseExamples
+from pricing.catalogues.readers.building.full_names import FullNames
+from pricing.catalogues.readers.building.lookalikes import Lookalikes
+from pricing.catalogues.readers.building.unclear_cases import CaseRows, is_unit_chosen
+from pricing.catalogues.readers.cells import sections, size_in_ids
+from pricing.catalogues.readers.cells.availability import (
+    NOT_PUBLISHED,
+    add_cases,
+    add_quantity,
+    is_hidden,
+    is_other_sale,
+)
+from pricing.catalogues.readers.cells.bottles import BottleCells, BottleColumns, ColumnSample
+from pricing.catalogues.readers.cells.packs import try_find_packing
+from pricing.catalogues.readers.cells.price_units import UNCLEAR, PriceUnit, read_unit_cell
+from pricing.catalogues.readers.cells.prices import is_no_price
+from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, has_expired, join_dates
+from pricing.catalogues.readers.cells.sizes import add_unit, are_units
+from pricing.catalogues.readers.cells.tax import override, read_tax_cell, to_fields
+from pricing.catalogues.readers.columns.drinks import Categories
+from pricing.catalogues.readers.columns.guesses import guess_columns
+from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kinds_named
+from pricing.catalogues.readers.columns.layout import Layout, read_layout
+from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
+from pricing.catalogues.readers.columns.tags import TagColumns
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.rows import (
+    MAX_ID_LENGTH,
+    PER_BOTTLE,
+    RawRow,
+    RejectedRow,
+    Rows,
+    derive_id,
+    is_no_id,
+    validate,
+)
+from pricing.names.details import find_years, has_year_only_in_remarks
+from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
+from pricing.tables.headers import PER_CASE, read_name
+from pricing.tables.limits import UnreadableFileError
+from pricing.tables.sheets import Row, Sheet, describe_width
+from pricing.tables.text_stream import Text
+from pricing.text import fold
+
+# Fields whose beginning looks complete, but means another product or price.
+AMBIGUOUS_IF_CUT = ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price")
+# A field of RawRow gets the cell of the ColumnKind with its name, except for these, which are derived.
+DERIVED = ("title", "producer", "price", "price_per", "category", "tax", "tags", "pack")
+PER_OF_KIND: dict[str, str] = {ColumnKind.BOTTLE_PRICE: PER_BOTTLE, ColumnKind.CASE_PRICE: PER_CASE}
+EMPTY = -1  # the place of the cell that each row gets at its end, for the fields that the file does not have
+Fields = dict[str, str]  # the texts of a RawRow by their names, in its order
+
+
+class RowBuilder:
+    """Builds the rows of one sheet. `headings` counts the rows that were taken for headings."""
+
+    def __init__(self, sheet: Sheet, layout: Layout, settings: FileSettings, now: datetime) -> None:
+        assert layout.price is not None
+        self.sheet, self.layout, self.now = sheet, layout, now
+        self.places = places = layout.places
+        self.price = layout.price
+        self.copied = [(name, places[name]) for name in RawRow._fields if name in places and name not in DERIVED]
+        self.names = FullNames(layout.columns, title_place=places.get(ColumnKind.TITLE), shop=settings.shop)
+        self.lookalikes = Lookalikes(layout.columns if isinstance(sheet, ScannedSheet) else (), sheet)
+        self.pack_place = self.place(ColumnKind.PACK)
+        self.unit_place = self.place(ColumnKind.PRICE_PER)
+        self.measure_place = self.place(ColumnKind.MEASURE)
+        self.quantity_place = self.place(ColumnKind.QUANTITY)
+        self.cases_place = self.place(ColumnKind.CASES)
+        self.tax_place = self.place(ColumnKind.TAX)
+        self.sale_place = self.place(ColumnKind.SALE_PRICE)
+        self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
+        self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
+        self.categories = Categories(layout.columns)
+        self.tags = TagColumns(layout.columns, sheet)
+        hiding = (ColumnKind.OFFER_TYPE, ColumnKind.BUNDLE, ColumnKind.EXPIRY)
+        self.may_hide = bool(self.status_places) or any(kind in places for kind in hiding)
+        self.size_column = self.column(ColumnKind.SIZE)
+        self.after_size_place = self._find_column_after_size()
+        self.has_size_units = self.after_size_place != EMPTY and are_units(sheet.values(self.after_size_place))
+        title_column = self.column(ColumnKind.TITLE)
+        is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
+        self.is_unit_chosen = is_unit_chosen(self.price, settings)
+        self.cases = CaseRows(
+            title=title_column if ColumnKind.TITLE in places else self.column(ColumnKind.TITLE_REST),
+            size=self.size_column,
+            pack=self.column(ColumnKind.PACK),
+            is_answered=self.is_unit_chosen,
+            is_documented=not is_merchants_own,
+        )
+        self.case_examples = CaseExamples(size_place=self.size_column.place, pack_place=self.pack_place)
+        self.shows_cases = is_merchants_own and not self.price.per
+        self.bottles = BottleColumns(
+            size=self._sample(ColumnKind.SIZE),
+            pack=self._sample(ColumnKind.PACK),
+            price_per=self._sample(ColumnKind.PRICE_PER),
+            completes_titles=is_merchants_own,
+        )
+        self.terms_of_tax_column = read_name(self.column(ColumnKind.TAX).name).terms
+        self.derives_ids = ColumnKind.SOURCE_ID not in places
+        # Spreadsheets leave out empty cells at the end of a row, but it must have these.
+        identifying = min(places[kind] for kind in IDENTIFYING if kind in places)
+        self.needed = 1 + max(self.price.place, identifying, places.get(ColumnKind.SOURCE_ID, 0))
+        last = "price" if layout.columns[-1] == self.price else layout.columns[-1].kind
+        self.last_field = last if last in AMBIGUOUS_IF_CUT and not settings.open_end else ""
+        self.sections = sections.Sections(layout.context)
+        if title_column.evidence in (Evidence.WORD, Evidence.CELLS):
+            self.sections.add(title_column.name)  # “Red wines, Vintage, Price”
+        self.headings = 0
+        self._enter(layout.context)
+
+    def place(self, kind: str) -> int:
+        return self.places.get(kind, EMPTY)
+
+    def picker(self, *kinds: str) -> Callable[[list[str]], Sequence[str]]:
+        return itemgetter(*map(self.place, kinds))
+
+    def column(self, kind: str) -> Column:
+        return self.layout.columns[self.places[kind]] if kind in self.places else Column(EMPTY, "")
+
+    def rows(self) -> Rows:
+        above, lacks_line_break = "", self.sheet.lacks_line_break
+        for row in self.sheet.rows:
+            line, cells, heading, missing, error = row
+            if heading and not self._is_product(row):
+                self.sections.add(heading)
+                self.names.add_heading(row)
+                self.headings += 1
+                continue
+            if self.sections.new:
+                self._enter(self.sections.enter())
+            if (error or missing or lacks_line_break(row)) and (rejected := self._check(row, above)):
+                yield rejected
+                continue
+            above = cells[-1]
+            cells.append("")
+            built = self.convert(cells, line)
+            if self.lookalikes.places and isinstance(built, RawRow):
+                self.lookalikes.add(built, cells)
+            if self.shows_cases and isinstance(built, RawRow):
+                self.case_examples.add(built, cells)
+            if built:
+                yield built
+
+    def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
+        """Converts the cells of a row, with the empty one at their end. Returns None if it has no product.
+
+        It runs for each of a million rows, so a step is called only if the row needs it.
+        """
+        fields = self.defaults.copy()
+        for name, place in self.copied:
+            fields[name] = cells[place]
+        fields["price"] = cells[self.price.place]
+        fields["currency"] = fields["currency"] or self.context.currency
+        unit = self.unit if self.unit_place == EMPTY else self._read_unit(cells)
+        if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
+            fields["price"] = cells[self.case_place]  # sold only by the case
+            unit = PriceUnit(PER_CASE, unit.pack)
+        if unit.per == PER_BOTTLE:
+            fields["price_per"] = PER_BOTTLE
+        if self.categories.places:
+            fields["category"] = self.categories.read(cells, colour=fields["category"])
+        if self.tags.topics:
+            fields["tags"] = self.tags.read(cells)
+        fields["producer"], name = self.names.read(cells)
+        fields["title"] = name
+        self._identify_product(fields, cells, unit)
+        if cells[self.sale_place]:
+            try:
+                fields["price"] = self._current_price(fields["price"], cells)
+            except UnclearDatesError as error:
+                return RejectedRow(line, ColumnKind.SALE_DATES, str(error), fields["source_id"])
+        if cells[self.quantity_place] or cells[self.cases_place]:
+            quantity = add_cases(cells[self.quantity_place], cells[self.cases_place])
+            fields["availability"] = add_quantity(fields["availability"], quantity)
+        if self.may_hide and not self._is_for_sale(cells):
+            fields["availability"] = NOT_PUBLISHED
+        if tax := cells[self.tax_place]:
+            terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
+            fields["tax"], fields["terms"] = to_fields(terms)
+        raw = RawRow._make((line, *fields.values()))
+        if unit.per not in (PER_BOTTLE, PER_CASE):
+            raw = self.cases.check(raw, cells, name=name, heading=self.context.size_text, per=unit.per)
+        # A fast check for almost all rows.
+        is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
+        if is_short and raw.title and not is_no_id(raw.source_id):
+            return raw
+        return validate(raw)
+
+    def unapplied_footer(self) -> str:
+        """Returns a line below the last row that says something new about the prices, or ""."""
+        for heading in filter(sections.is_about_prices, self.sections.new):
+            if sections.combine((self.context, sections.read_title(heading))) != self.context:
+                return heading[: sections.MAX_LENGTH]
+        return ""
+
+    def _sample(self, kind: str) -> ColumnSample:
+        """Returns a column with its cells. Of a documented format we know only the first, which must decide nothing."""
+        is_known = kind in self.places and isinstance(self.sheet, ScannedSheet)
+        return ColumnSample(self.column(kind), self.sheet.values(self.places[kind]) if is_known else ())
+
+    def _find_column_after_size(self) -> int:
+        """Returns the place of the column that may have the units of the sizes."""
+        place = self.size_column.place + 1
+        has_next = 0 < place < len(self.layout.columns) and isinstance(self.sheet, ScannedSheet)
+        return place if has_next else EMPTY
+
+    def _enter(self, context: sections.Context) -> None:
+        """Begins a section, and prepares the fields that all its rows start with."""
+        self.context = context
+        self.has_section = bool(context.size or context.vintage or context.producer)
+        per = PER_OF_KIND.get(self.price.kind, "")
+        if context.per != self.layout.context.per and not self.price.per:  # a heading says otherwise
+            per = context.per
+        self.unit = PriceUnit(per, context.pack)
+        self.defaults: Fields = {name: "" for name in RawRow._fields if name != "line"}
+        self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
+        if ColumnKind.COLOUR not in self.places:
+            self.defaults["category"] = context.colour
+
+    def _read_unit(self, cells: list[str]) -> PriceUnit:
+        """Returns what a row's price is for. Its cell overrides a title, but not the name of the price's column."""
+        cell = cells[self.unit_place]
+        stated = read_unit_cell(cell)
+        if self.price.per:
+            return PriceUnit(self.unit.per, stated.pack or self.unit.pack)
+        if stated.per:
+            return PriceUnit(stated.per, stated.pack or self.unit.pack)
+        is_in_case = cells[self.pack_place] not in ("", "1")
+        return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
+
+    def _identify_product(self, fields: Fields, cells: list[str], unit: PriceUnit) -> None:
+        """Completes the fields that say which product it is: title, size, vintage, producer and ID."""
+        section_size = self._add_section(fields) if self.has_section else ""
+        own = BottleCells(fields["size"], cells[self.pack_place], cells[self.unit_place], section_size)
+        if self.derives_ids:  # with all details, also those that the name implies
+            details = [cells[column.place] for column in self.names.details]
+            fields["source_id"] = _derive_id(fields, self._write_size_in_id(own, unit, fields["title"]), details)
+        if self.context.vintage and not fields["vintage"] and has_year_only_in_remarks(fold(fields["title"])):
+            fields["vintage"] = self.context.vintage  # only now, since the IDs of such rows are stored without it
+        after_size = cells[self.after_size_place]
+        if self.has_size_units:
+            own = own._replace(size=add_unit(own.size, after_size))
+        fields["title"], bottles = self.bottles.read(
+            own, unit, title=fields["title"], measure=cells[self.measure_place], after_size=after_size
+        )
+        fields["size"], fields["pack"], fields["unclear"] = bottles
+        if self.names.details:
+            name, producer = fields["title"], fields["producer"]
+            fields["title"] = self.names.add_details(name, cells, producer=producer, category=fields["category"])
+            fields["short_title"], fields["name_details"] = name, self.names.join_details(cells)
+
+    def _add_section(self, fields: Fields) -> str:
+        """Adds the section's vintage and producer where the row has none. Returns its size, if the title has none."""
+        context, title = self.context, fields["title"]
+        if context.vintage and not (fields["vintage"] or find_years(fold(title))):
+            fields["vintage"] = context.vintage
+        if not fields["producer"]:
+            fields["producer"] = context.producer
+        return "" if context.size and try_find_packing(title) else context.size
+
+    def _write_size_in_id(self, cells: BottleCells, unit: PriceUnit, title: str) -> str:
+        pack = cells.pack
+        if unit.per == PER_CASE and (not pack or read_unit_cell(cells.price_per).pack):
+            pack = unit.pack
+        return size_in_ids.write_cells(self.size_column.size(cells.size) or cells.section_size, pack, title, unit.per)
+
+    def _current_price(self, regular: str, cells: list[str]) -> str:
+        """Returns the sale price within its dates, or else the regular one. Raises UnclearDatesError."""
+        dates = cells[self.place(ColumnKind.SALE_DATES)]
+        begins = cells[self.place(ColumnKind.SALE_BEGINS)]
+        ends = cells[self.place(ColumnKind.SALE_ENDS)]
+        return current_price(regular, cells[self.sale_place], dates or join_dates(begins, ends), self.now)
+
+    def _is_for_sale(self, cells: list[str]) -> bool:
+        if has_expired(cells[self.place(ColumnKind.EXPIRY)], self.now):
+            return False
+        offer_type = cells[self.place(ColumnKind.OFFER_TYPE)]
+        bundle = cells[self.place(ColumnKind.BUNDLE)]
+        is_shown = not any(is_hidden(cells[place]) for place in self.status_places)
+        return is_shown and not is_other_sale(offer_type=offer_type, bundle=bundle)
+
+    def _is_product(self, row: Row) -> bool:
+        """Returns whether a row with a single text is a product that lacks the rest, rather than a heading."""
+        place, text = row.cells.index(row.heading), row.heading
+        if sections.read_heading(text)._replace(colour="", producer="") != sections.NOTHING:
+            return bool(find_years(fold(text))) and place == self.places.get(ColumnKind.TITLE) and len(text.split()) > 3
+        if place == self.places.get(ColumnKind.SOURCE_ID):
+            return " " not in text and any(map(str.isdigit, text))
+        if place == self.places.get(ColumnKind.TITLE):
+            return self.derives_ids and bool(find_years(fold(text)) or re.search(r"\bN\.?V\b", text))
+        return place in (self.price.place, *(self.places.get(kind) for kind in IDENTIFYING))
+
+    def _check(self, row: Row, cell_above: str) -> RejectedRow | None:
+        """Rejects a row that is too short or too long, or that may be cut off."""
+        width = len(row.cells)
+        if row.error or width - row.missing < self.needed:
+            source_id = "" if self.derives_ids else row.cells[self.places[ColumnKind.SOURCE_ID]]
+            return RejectedRow(row.line, "", row.error or describe_width(width - row.missing, width), source_id)
+        # A last price with two decimals, like the one above it, is complete.
+        has_cents = all(re.search(r"[.,][0-9]{2}\D*$", cell) for cell in (row.cells[-1], cell_above))
+        is_whole_price = self.last_field.endswith("price") and has_cents
+        if self.sheet.lacks_line_break(row) and self.last_field and not is_whole_price:
+            reason = (
+                "The file ends here without a line break, so this row may be cut off. End the file with a line break,"
+                " or contact us if your files never have one."
+            )
+            return RejectedRow(row.line, self.last_field, reason)
+        return None
+
+
+def _derive_id(fields: Fields, size: str, details: Sequence[str]) -> str:
+    """Returns the ID of a row in a file without IDs."""
+    name = fields["title"]
+    if name and fields["producer"].casefold() not in name.casefold():
+        name = f"{fields['producer']} {name}"
+    return derive_id(name, size, fields["vintage"], fields["gtin"], fields["lwin"], fields["wine_id"], *details)
+
+
+@dataclass(frozen=True)
+class TableFormat:
+    """A format of price lists that are tables. `fixed` are its columns in a file without a header.
+
+    We ask no questions about the other columns of a documented format.
+    """
+
+    kinds: Sequence[Kind] = KINDS
+    builder: type[RowBuilder] = RowBuilder
+    fixed: Sequence[str] = ()
+    is_documented: bool = True
+    recognize: Callable[[Sheet, Sequence[Kind]], list[Column]] = recognize
+
+    def open(self, text: Text, settings: FileSettings) -> tuple[Sheet, Layout]:
+        """Raises UnreadableFileError."""
+        sheet = self.open_sheet(text, settings)
+        return sheet, read_layout(sheet, self.recognize(sheet, self.kinds), settings)
+
+    def open_sheet(self, text: Text, settings: FileSettings, keep_alive: KeepAlive = do_nothing) -> Sheet:
+        """Raises UnreadableFileError."""
+        chosen = (key for choice in settings.chosen_columns.values() for key in choice or ())
+        own = Kind("", "", tuple(filter(None, map(normalize_name, (*settings.columns.values(), *chosen)))))
+        sheet = Sheet(text, (*self.kinds, own), delimiter=settings.delimiter, fixed=self.fixed)
+        return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)
+
+
+def read(
+    text: Text, settings: FileSettings, now: datetime, names: ColumnNames | None = None, *, fixed: Sequence[str] = ()
+) -> Iterator[RawRow | RejectedRow]:
+    """Reads a table in a format of your own, with these column names. Raises UnreadableFileError."""
+    if names:
+        table = TableFormat(kinds_named(names), fixed=fixed)
+    else:
+        table = TableFormat(fixed=fixed, is_documented=False, recognize=guess_columns)
+    sheet, layout = table.open(text, settings)
+    if layout.problem:
+        raise UnreadableFileError(layout.problem, line=sheet.header_line)
+    yield from RowBuilder(sheet, layout, settings, now).rows()

@@ -1,0 +1,69 @@
+"""Reads which product a row of a price list is: its name, vintage, size and terms. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from pricing.catalogues.readers.cells.packs import is_pack, try_find_packing, try_read_packing
+from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow
+from pricing.names.bottle_sizes import UNIT_MISSING, may_name_case
+from pricing.names.listed import ListingDetails, read_listing
+from pricing.names.products import is_mixed_case
+
+LWIN_WITH_PACK = 18  # digits
+
+
+def read_details(row: RawRow) -> ListingDetails:
+    """Returns the row's product. A mixed case stays a case even if its price is per bottle, since it is no one wine."""
+    is_per_bottle = row.price_per == PER_BOTTLE
+    details = _read(row, is_per_bottle=is_per_bottle)
+    if is_per_bottle and is_mixed_case(details) and title_names_case(row.title):
+        return _read(row, is_per_bottle=False)
+    return details
+
+
+def read_details_per_bottle(row: RawRow) -> ListingDetails:
+    """Returns the product that the row would be if its price were for one bottle."""
+    unclear = row.unclear if row.unclear == UNIT_MISSING else ""  # the bottle's size stays in doubt
+    return read_details(row._replace(price_per=PER_BOTTLE, pack="", unclear=unclear))
+
+
+def count_bottles(row: RawRow) -> int:
+    """Returns how many bottles the row's price is for. It is quick enough for every row of a file."""
+    if row.price_per == PER_BOTTLE:
+        return 1
+    if row.pack not in ("", "1"):
+        return int(row.pack)
+    if len(row.lwin) >= LWIN_WITH_PACK:
+        return read_details(row).terms.bottles
+    packing = try_read_packing(row.size)
+    if not is_pack(row.size) and may_name_case(row.title):
+        packing = try_find_packing(row.title)
+    return packing.pack if packing else 1
+
+
+def title_names_case(title: str) -> bool:
+    details = read_listing(title)
+    return details.terms.is_case or bool(details.unclear)
+
+
+def _read(row: RawRow, *, is_per_bottle: bool) -> ListingDetails:
+    details = read_listing(
+        row.title,
+        size=row.size,
+        pack=int(row.pack or 0),
+        vintage=row.vintage,
+        gtin=row.gtin,
+        lwin=row.lwin,
+        wine_id=row.wine_id,
+        producer=row.producer,
+        category=row.category,
+        tags=row.tags,
+        terms=row.terms,
+        tax=row.tax,
+        is_per_bottle=is_per_bottle,
+        is_vintage_selected=row.vintage_from == FROM_OPTION,
+    )
+    if row.unclear:
+        return replace(details, packing=None, unclear=f"size: {row.unclear}")
+    return details

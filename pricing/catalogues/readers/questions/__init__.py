@@ -1,0 +1,8 @@
+"""Step 4, questions: finds what a person has to decide before a list is imported. Begin with `about_columns.py`.
+
+about_columns    collects the questions of a sheet
+other_readings   asks which column is the price or the name, and whether a price is for a case
+rivals           compares an unused column with the one that got its kind
+unused_columns   decides whether an unused column could change an offer
+last_reading     reads a known sender's file as before, until the answer
+"""

@@ -1,0 +1,125 @@
+"""Finds what a person must decide about the columns of a sheet. Pure.
+
+We ask only if the answer would change an offer, and never about a column that a person has chosen.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from pricing.catalogues.readers.building.lookalikes import Lookalike
+from pricing.catalogues.readers.columns.kinds import LABELS, NAME_DETAILS, PRICE_KINDS
+from pricing.catalogues.readers.columns.layout import Layout
+from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.questions.rivals import find_contradicting
+from pricing.catalogues.readers.questions.unused_columns import find_topic
+from pricing.tables.columns import Column, Evidence
+
+TOPICS = {ColumnKind.SIZE: "the bottle size", ColumnKind.AVAILABILITY: "stock", ColumnKind.QUANTITY: "stock"}
+# A kind that is kept, and our guess for a file whose rows happen not to show that kind.
+IDLE_TODAY = (
+    (ColumnKind.PRODUCER_ABOVE, ColumnKind.PRODUCER),
+    (ColumnKind.APPELLATION, ColumnKind.REGION),
+    ("", ColumnKind.REGION),
+    (ColumnKind.REGION, ""),
+    *((kind, "") for kind in (*NAME_DETAILS, ColumnKind.VINTAGE, ColumnKind.COLOUR, ColumnKind.CATEGORY)),
+)
+
+
+class Question(NamedTuple):
+    """A question about the column at `place`, or about the whole sheet.
+
+    `is_about_change`: if the last file did not raise it, the cells now say something that the offers would lack.
+    `is_about_reading`: we use the column, but another reading of the sheet gives other offers. That reading may use
+    the columns at `rivals` instead.
+    """
+
+    place: int | None
+    text: str
+    is_about_change: bool = False
+    is_about_reading: bool = False
+    rivals: tuple[int, ...] = ()
+
+
+def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
+    contradicting = find_contradicting(sheet, layout)
+    for column in layout.columns:
+        cells = sheet.values(column.place)
+        if column.evidence is Evidence.CHOICE or not cells:
+            continue
+        if column.tied and column.resembles == ColumnKind.PRICE:
+            yield Question(column.place, f"Is “{column.title}” the price?", is_about_change=True)
+        elif text := _ask_for_meaning(column, cells, layout):
+            yield Question(column.place, text)
+        elif column.place in contradicting:
+            yield Question(column.place, _ask_about_rival(column, cells, layout), is_about_change=True)
+        elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
+            yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
+
+
+def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:
+    for place, row in lookalikes.items():
+        question = ask_if_in_name(layout.columns[place], row)
+        yield Question(place, f"{question} If so, choose “{LABELS[ColumnKind.TITLE_REST]}”.")
+
+
+def ask_if_in_name(column: Column, row: Lookalike) -> str:
+    return (
+        f"Is “{column.title}” part of the wine’s name? It tells “{row.title[:60]}” in line {row.line} from an earlier"
+        " row with the same name."
+    )
+
+
+def ask_about_kept(guessed: Layout, kept: Mapping[int, str]) -> Iterator[Question]:
+    """Asks about the columns that are still read as in earlier files, although we now guess otherwise."""
+    for place, kind in kept.items():
+        column = guessed.columns[place]
+        if column.kind == kind or (kind, column.kind) in IDLE_TODAY:
+            continue
+        guess, as_before = _describe_use(column.kind), _describe_use(kind)
+        yield Question(place, f"Should “{column.title}” be {guess}? As in earlier files, it is {as_before}.")
+
+
+def _describe_use(kind: str) -> str:
+    return f"used as “{LABELS.get(kind, kind)}”" if kind else "left unused"
+
+
+def _ask_for_meaning(column: Column, cells: Sequence[str], layout: Layout) -> str:
+    """Asks about a column whose kind is only a guess. Returns "" for any other."""
+    if column.evidence is Evidence.CELLS and column.kind == ColumnKind.TITLE:
+        return f"Is “{column.title}” the wine name?"
+    if column.evidence is Evidence.CELLS and column.kind in PRICE_KINDS:
+        return f"Is “{column.title}” the price?"
+    if column.tied and column.resembles == ColumnKind.PRODUCER_ABOVE:
+        label = LABELS[ColumnKind.PRODUCER_ABOVE]
+        return f"Does an empty cell in “{column.title}” mean the producer above it? If so, choose “{label}”."
+    if _may_be_stock_or_pack(column) and not _is_divisor_known(layout):
+        return f"Is “{column.title}” the stock, or the number of bottles in a case? {give_examples(cells)}"
+    return ""
+
+
+def _may_be_stock_or_pack(column: Column) -> bool:
+    return column.tied and column.resembles == ColumnKind.PACK and column.evidence is Evidence.NAME
+
+
+def _is_divisor_known(layout: Layout) -> bool:
+    """Returns whether the sheet says how many bottles all its prices are for."""
+    return bool(layout.context.pack) or layout.places.keys().isdisjoint((ColumnKind.PRICE, ColumnKind.CASE_PRICE))
+
+
+def _ask_about_rival(column: Column, cells: Sequence[str], layout: Layout) -> str:
+    if topic := TOPICS.get(ColumnKind(column.resembles)):
+        return _ask_about_topic(column, cells, topic)
+    used = layout.columns[layout.places[column.resembles]]
+    return f"Which column is the {LABELS[column.resembles].lower()}: “{used.title}” or “{column.title}”?"
+
+
+def _ask_about_topic(column: Column, cells: Sequence[str], topic: str) -> str:
+    return f"Is the column “{column.title}” about {topic}? {give_examples(cells)}"
+
+
+def give_examples(cells: Sequence[str]) -> str:
+    examples = ", ".join(f"“{cell[:30]}”" for cell in list(dict.fromkeys(cells))[:3])
+    return f"It has values such as {examples}."

@@ -1,0 +1,111 @@
+"""A plain price is not divided while it may be for one bottle, wherever its row names the case."""
+
+import pytest
+
+from pricing import labels
+from pricing.catalogues.readers.building.listing_details import read_details
+from tests.helpers.catalogues.columns import table
+from tests.helpers.catalogues.reading import take
+
+WAITS = f"size: {labels.BOTTLE_OR_WHOLE_CASE}"
+
+
+def read_last(header, usual, odd, **settings):
+    """Reads a long list that ends in an odd row. Returns that row's number of bottles, or why it has no offer."""
+    rows = [f"Marten Rioja {year}{usual};14" for year in range(2000, 2020)]
+    taken = take(table(f"{header};Price", *rows, f"Hollin Barolo 2019{odd};420"), **settings)
+    *others, last = map(read_details, taken.raw)
+    assert (taken.fault, taken.questions) == (None, [])
+    assert not any(each.unclear or each.terms.is_case for each in others)
+    return last.unclear or last.terms.bottles
+
+
+@pytest.mark.parametrize(
+    ("header", "usual", "odd"),
+    [
+        ("Wine", "", " (6er Holzkiste)"),
+        ("Wine", "", " 6x75"),
+        ("Wine", "", " 6 x 0,75 OWC"),
+        ("Wine;Size", ";75cl", " 6 x 75cl;75cl"),
+        ("Wine;Cuvée", ";Reserva", ";Bussia (OWC 6)"),
+        ("Wine;Size", ";75cl", ";6/750"),
+        ("Wine;Size", ";75cl", ";6/750ml"),
+        ("Wine;Size", ";75cl", ";6/750ml in bond"),
+        ("Wine;Size", ";75cl", ";6 x 0,75 OWC"),
+        ("Wine;Size", ";75cl", ";6/Magnum"),
+        ("Wine;Size", ";75cl", ";6 x Magnum"),
+        ("Wine;Pack", ";1", ";6"),
+        ("Wine;Pack", ";1", ";1x6"),
+        ("Wine;Pack", ";1 x 75cl", ";6 x 75cl"),
+        ("Wine;Size;Pack", ";75cl;1", ";1 x 75cl;6"),
+        ("Wine;Size;Multipack", ";75cl;1", ";6/750;"),
+    ],
+)
+def test_an_odd_case_waits_for_an_answer_while_the_rest_imports(header, usual, odd):
+    assert read_last(header, usual, odd) == WAITS
+    assert read_last(header, usual, odd, chosen_columns={"": {"price": "price"}}) == 6
+    assert read_last(header, usual, odd, chosen_columns={"": {"price": "bottle_price"}}) == 1
+
+
+@pytest.mark.parametrize(
+    ("header", "usual", "odd", "bottles"),
+    [
+        ("Wine", "", " 6 x 75cl", 6),
+        ("Wine", "", " Bin 28", 1),
+        ("Wine", "", " Mixed Case of 6", 6),
+        ("Wine;Size", ";75cl", " (OWC 6);6 x 75cl", 6),
+        ("Wine;Size", ";75cl", ";6 x 0,75 l in bond", 6),
+        ("Wine;Size", ";75cl", ";2 x 6 x 75cl", 12),
+        ("Wine;Size", ";75cl", ";Case of 6", 6),
+        ("Wine;Size", ";75cl", ";1/750", 1),
+        ("Wine;Size;Pack", ";75cl;1", ";6 x 75cl;6", 6),
+        ("Wine;Size;Multipack", ";75cl;1", ";75cl;6", 6),
+        ("Wine;Sold as", ";Bottle", " (OWC 6);Case", 6),
+    ],
+)
+def test_a_row_with_one_reading_does_not_wait(header, usual, odd, bottles):
+    assert read_last(header, usual, odd) == bottles
+
+
+def test_naming_the_column_for_the_pack_does_not_say_what_the_price_is_for():
+    assert read_last("Wine;Box", ";1", ";6", columns={"pack": "Box"}) == WAITS
+
+
+@pytest.mark.parametrize("choice", [{}, {"price": "price"}])
+@pytest.mark.parametrize("row", ["Hollin Barolo 2019;12/750", "Hollin Barolo 2019 (OWC 12);75cl"])
+def test_a_case_that_is_sold_as_each_waits_whatever_the_answer(row, choice):
+    data = table("Wine;Size;Sold as;Price", "Marten Rioja 2019;12/750;Case;168", f"{row};Each;70")
+    taken = take(data, chosen_columns={"": choice})
+    assert ([read_details(each).unclear for each in taken.raw], taken.questions) == (["", WAITS], [])
+
+
+def test_a_heading_may_say_what_is_sold():
+    [row] = take(table("Wine;Price", "6 x 75cl;", "Hollin Barolo 2019 (OWC 6);420")).raw
+    assert read_details(row).terms.bottles == 6
+
+
+@pytest.mark.parametrize("heading", ["OWC 6", "12/750ml", "6er Holzkiste"])
+def test_any_other_case_in_a_heading_waits_for_an_answer(heading):
+    data = table("Wine;Price", f"{heading};", "Hollin Barolo 2019;70", "Magnums;", "Marten Rioja 2019;30")
+    taken = take(data)
+    assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS, ""], 1)
+    answered = take(data, chosen_columns={"": {"price": "price"}})
+    assert [read_details(row).terms.is_case for row in answered.raw] == [True, False]
+
+
+@pytest.mark.parametrize("heading", ["OWC 6", "6/750ml", "6 x 75cl"])
+@pytest.mark.parametrize("pack", ["6", "6x75", "12/750"])
+def test_a_heading_does_not_say_that_the_pack_of_a_row_is_sold(heading, pack):
+    taken = take(table("Wine;Pack;Price", f"{heading};;", f"Hollin Barolo 2019;{pack};70"))
+    assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS], 1)
+
+
+def test_a_documented_format_has_no_question_but_its_terse_case_waits():
+    rows = ("1,Hollin Barolo 2019 (OWC 6),,420 USD,", "2,Marten Rioja 2019,12/750,14 USD,")
+    taken = take(table("id,title,size,price,image_link", *rows), format="google-text")
+    assert ([read_details(row).unclear for row in taken.raw], taken.questions) == (["", WAITS], [])
+
+
+def test_a_size_without_a_clear_unit_is_no_reason_to_ask_about_the_price():
+    taken = take(table("Wine;Pack;Price", "Marten Rioja 2019;1x75;14", "Halmos Tokaji 2017;1x500;45"))
+    assert ([bool(row.unclear) for row in taken.raw], taken.questions) == ([False, True], [])
