@@ -4,6 +4,7 @@ import pytest
 
 from pricing import labels
 from pricing.catalogues.readers.building.listing_details import read_details
+from pricing.names.listed import DIFFERENT_SIZES
 from tests.helpers.catalogues.columns import table
 from tests.helpers.catalogues.reading import take
 
@@ -80,8 +81,15 @@ def test_a_case_that_is_sold_as_each_waits_whatever_the_answer(row, choice):
 
 
 def test_a_heading_may_say_what_is_sold():
-    [row] = take(table("Wine;Price", "6 x 75cl;", "Hollin Barolo 2019 (OWC 6);420")).raw
+    [row] = take(table("Wine;Price", "6 x 75cl;", "Hollin Barolo 2019;420")).raw
     assert read_details(row).terms.bottles == 6
+
+
+@pytest.mark.parametrize("heading", ["Bottles (1 x 75cl)", "6 x 75cl"])
+@pytest.mark.parametrize("case", ["12/750", "(OWC 12)"])
+def test_a_heading_does_not_say_that_the_case_in_a_name_is_sold(heading, case):
+    [row] = take(table("Wine;Price", f"{heading};", f"Hollin Barolo 2019 {case};70")).raw
+    assert read_details(row).unclear in (WAITS, DIFFERENT_SIZES)
 
 
 @pytest.mark.parametrize("heading", ["OWC 6", "12/750ml", "6er Holzkiste"])
