@@ -98,15 +98,16 @@ def find_only_price(currency: str, price_html: str) -> Decimal | None:
     if len(amounts) != 1 or not prices or not _comes_first(prices[0].amount, price_html):
         return None
     for price in prices:
-        if has_condition(price, area) or _has_unknown_label(price, currency) or _is_for_several(price):
+        is_labelled = _has_unknown_label(price) and not _has_only_amounts(area, currency)
+        if is_labelled or has_condition(price, area) or _is_for_several(price):
             return None
     return prices[0].amount
 
 
 def _comes_first(amount: Decimal, price_html: str) -> bool:
-    """Returns whether an amount is the first of all, or the first after the struck one. A later one may be a saving."""
-    _, struck, rest = price_html.partition("<del")
-    return any(_find_first_amount(part) == amount for part in (price_html, struck + rest))
+    """Returns whether an amount is the first of all, or is marked as the new price. A later one may be a saving."""
+    _, mark, rest = price_html.partition("<ins")
+    return any(_find_first_amount(part) == amount for part in (price_html, mark + rest))
 
 
 def _find_first_amount(price_html: str) -> Decimal | None:
@@ -127,14 +128,22 @@ def _read_words_before(price: ShownPrice) -> str | None:
     return without_amount(price.caption[: number.end()], price.amount)
 
 
-def _has_unknown_label(price: ShownPrice, currency: str) -> bool:
+def _has_unknown_label(price: ShownPrice) -> bool:
     """Returns whether a word before the amount may limit it, as “from” does in any language."""
     words = _read_words_before(price)
     if words is None:
         return True
     label = remove_known_words(PERCENTAGE.sub("", words))
-    label = shop_words.SALE_LABEL.sub("", label).strip()
-    return bool(label) and currency not in currencies_of(label)  # the reader of pages takes the rand's “R” for a word
+    return bool(shop_words.SALE_LABEL.sub("", label).strip())
+
+
+def _has_only_amounts(area: ProductArea, currency: str) -> bool:
+    """Returns whether nothing is displayed but numbers and the shop's own sign.
+
+    The reader of pages takes a sign such as the rand's “R” for a word, and then misses the conditions of its amounts.
+    """
+    words = [word for line in area.lines.values() for word in NUMBER.sub(" ", line.text).split()]
+    return all(word.isalpha() and currency in currencies_of(word) for word in words)
 
 
 def _is_for_several(price: ShownPrice) -> bool:

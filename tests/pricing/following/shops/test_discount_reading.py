@@ -60,6 +60,7 @@ def listed(price_html, *, regular="4000", **fields):
         ("Save £6.00 " + rule("£40.00", "34.00"), "4000"),
         ("<del>£40.00</del> Save £6.00 <ins>£34.00</ins>", "4000"),
         ("<span>-£6.00</span> " + rule("£40.00", "34.00"), "4000"),
+        ("<del>£40.00</del> <span>-£6.00</span> <ins>£34.00</ins>", "4000"),
         ("£45.33 / l<br>" + rule("£40.00", "34.00"), "4000"),
         (rule("£40.00", "34.00") + " (£45.33 / l)", "4000"),
         (rule("£40.00", "34.00") + suffix("free delivery from 6 bottles"), "4000"),
@@ -90,6 +91,7 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
         "<del>£40.00</del> od <ins>£34.00</ins>",
         "<del>£40.00</del> Wholesale Price: <ins>£34.00</ins>",
         "<del>£40.00</del> 6+ <ins>£34.00</ins>",
+        "<ins>28,00 £ Sconto 30%</ins> <del>40,00 £</del> <span>-12,00 £</span>",
         rule("£40.00", "34.00") + " when you buy 6",
         rule("£40.00", "34.00") + " each in a case of 6",
         rule("£40.00", "34.00") + " (mix six)",
@@ -117,6 +119,25 @@ def test_a_saving_behind_the_price_is_no_discount(layout):
 def test_the_shops_own_currency_sign_is_no_condition(currency, label, discounted):
     price_html = f"<del>R400.00</del> {label} <ins>R340.00</ins>"
     assert find_listed_discount(Decimal(400), Decimal(400), currency, price_html) == discounted
+
+
+@pytest.mark.parametrize(
+    ("after_struck", "discounted"),
+    [
+        (
+            '<span class="screen-reader-text">Original price was: R400.00.</span><ins>R280.00</ins>'
+            '<span class="screen-reader-text">Current price is: R280.00.</span>',
+            280,
+        ),
+        ("<ins>R280.00</ins><br>When you buy 6 or more", None),
+        ("<ins>R280.00</ins><br>With code WINE30", None),
+        ("<ins>R280.00</ins> for members <span>Save R120.00</span>", None),
+        ("-R120.00", None),
+    ],
+)
+def test_a_price_in_rand_is_no_discount_if_it_has_a_condition_or_a_minus(after_struck, discounted):
+    price_html = f"<del>R400.00</del> {after_struck}"
+    assert find_listed_discount(Decimal(400), Decimal(400), "ZAR", price_html) == discounted
 
 
 def test_a_clearance_of_seventy_per_cent_is_a_discount():
