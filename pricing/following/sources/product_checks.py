@@ -39,7 +39,7 @@ def check_products(source_id: int) -> None:
         return
 
     waits = list_waits.list_asked(merchant, limit=WOOCOMMERCE_PAGE)
-    downloader = single_products.UncachedDownloader(source)
+    downloader = single_products.SingleProductDownloader(source)
     try:
         answer = single_products.read(source, downloader, [wait.system_id for wait in waits])
     except (FetchError, HostBusyError, NoPriceListError, UnreadableFileError) as error:

@@ -35,7 +35,7 @@ class ProductAnswer(NamedTuple):
     read_at: datetime
 
 
-class UncachedDownloader(Downloader):
+class SingleProductDownloader(Downloader):
     """Downloads answers that no cache can have, saves none of them, and counts its `requests`."""
 
     def __init__(self, source: PriceSource) -> None:
