@@ -33,14 +33,16 @@ def hold(
     return unpriced
 
 
-def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice]) -> None:
+def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
     """Saves how many bottles the products have, unless we know a newer count. Call it after recording.
 
-    The shop's list does not tell that number, so it also counts in a webhook that the list has overtaken.
+    The shop's list does not tell that number, so a webhook that the list has overtaken can still lower it.
     """
     for price in doubted:
         listing = Listing.objects.filter(merchant=merchant, source_id=price.source_id)
         outdated = listing.exclude(quantity=price.quantity).exclude(counted_at__gt=price.occurred_at)
+        if list_waits.is_late(price, listings):
+            outdated = outdated.filter(quantity__gt=price.quantity or 0)
         outdated.update(quantity=price.quantity, counted_at=price.occurred_at)
 
 

@@ -108,6 +108,8 @@ def begin(
             _renew(wait, old, now)
             _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
         pair = doubted_pairs.get(wait.system_id)
+        if pair:
+            wait.discounted_price = pair.discounted
         if pair and (is_changed or is_restored):
             _note_display(wait, new, pair, listing, is_restored=is_restored)
         if is_changed or new.is_entered:  # a waiting price may come again although visitors see a new one
@@ -185,7 +187,7 @@ def _note_display(
     wait: ListWait, new: Appearance, sent: PricePair, listing: Listing | None, *, is_restored: bool
 ) -> None:
     """Notes what the webhook of a waiting price displays, and which of the replaced appearances can still answer it."""
-    wait.displayed_price, wait.discounted_price = sent.shown, sent.discounted
+    wait.displayed_price = sent.shown
     displayed = new._replace(price=sent.shown or sent.entered, is_entered=False)
     replaced = [old for old in _list_replaced(wait) if not (old.is_entered and old.may_appear_as(displayed))]
 

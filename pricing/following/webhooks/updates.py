@@ -60,7 +60,7 @@ def record_update(
         )
 
     # If we follow the shop, wait for it to show the change. sources/product_checks.py asks WooCommerce for that.
-    held_prices.save_quantities(merchant, settled.doubted)
+    held_prices.save_quantities(merchant, settled.doubted, by_system_id)
     list_waits.begin(
         merchant,
         before=by_system_id,

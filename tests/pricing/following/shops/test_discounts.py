@@ -106,6 +106,7 @@ def test_without_its_list_a_discount_lasts_while_webhooks_display_it(site, enter
     shop.report_product(wine)
     shop.settle()
     with shop.failing_list(403):
+        shop.report_product(wine)
         shop.discount = displayed
         shop.report_product(wine)
         for _ in range(3):

@@ -246,6 +246,15 @@ def test_the_quantity_of_a_webhook_counts_although_our_request_has_overtaken_it(
     assert Listing.objects.get(system_id="woocommerce/11").quantity == 1
 
 
+def test_a_late_webhook_raises_no_quantity(site):
+    shop = followed(site, wine := simple(11, 1, 30))
+    shop.report_product(wine)
+    restocked = shop.document(wine, wine.variants[0]) | {"stock_quantity": 12}
+    shop.settle()
+    shop.send("product.updated", restocked)
+    assert Listing.objects.get(system_id="woocommerce/11").quantity == wine.variants[0].stock
+
+
 @pytest.mark.parametrize("ignores_include", [False, True])
 def test_a_shop_that_saves_its_products_all_day_keeps_a_part_of_its_budget_for_the_list(
     site, settings, ignores_include
