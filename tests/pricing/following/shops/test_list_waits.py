@@ -254,3 +254,15 @@ def test_a_product_that_is_restored_without_its_vat_returns_with_the_next_list(s
     shop.report_restoring(wine)
     shop.settle()
     assert shop.offers() == {BOTTLE: 30}
+
+
+def test_so_do_the_variations_of_a_restored_product_whose_webhooks_our_list_has_overtaken(site):
+    shop = followed(site, wine := with_sizes(20, 1, 25, 50, shared_stock=2), tax_factor="1.2")
+    shop.report_product(wine)
+    shop.pass_minutes(15)
+    with shop.late_webhooks():
+        shop.report_deletion(wine)
+        shop.report_restoring(wine)
+        shop.check()
+    shop.settle()
+    assert shop.offers() == {BOTTLE: 30, ShopWine(1, 1500): 60}
