@@ -51,6 +51,7 @@ class SlowShop:
         time.sleep(self.delay)
         query = dict(parse_qsl(urlsplit(path).query))
         ids = [int(each) for each in query["include"].split(",")] if "include" in query else list(self.prices)
+        ids = [each for each in ids if each in self.prices]
         first = (int(query["page"]) - 1) * PAGE
         products = [self._describe(product_id) for product_id in ids[first : first + PAGE]]
         return Answer(json.dumps(products).encode(), headers={"X-WP-TotalPages": str(-(-len(ids) // PAGE))})

@@ -43,10 +43,10 @@ class SingleProductDownloader(Downloader):
         self.requests = 0
 
     def _download(self, url: str, etag: str) -> Download:
-        """Excludes the time, which is no product's ID. A cache may ignore `_`, but no parameter of the API."""
+        """Asks for the time too, which is no product's ID. A cache may ignore `_`, but not what we ask for."""
         self.requests += 1
         microseconds = time.time_ns() // 1_000
-        return super()._download(f"{url}&exclude={microseconds}", etag)
+        return super()._download(url.replace("&include=", f"&include={microseconds},"), etag)
 
     def _save(self, key: str, *, body: bytes | None, details: str, error_status: int | None) -> None:
         """Saves nothing, since a check that has to wait begins again."""

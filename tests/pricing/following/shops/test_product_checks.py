@@ -36,7 +36,7 @@ def reprice(shop, product, price):
 def asked(site):
     """Returns the IDs of each request to the Store API."""
     queries = [dict(parse_qsl(urlsplit(path).query)) for path in site.paths if "/wc/store/" in path]
-    return [query.get("include", WHOLE_LIST) for query in queries]
+    return [query.get("include", WHOLE_LIST).partition(",")[2] for query in queries]  # the first is the time
 
 
 def answer_products_with(site, answer):
@@ -202,6 +202,20 @@ def test_a_cache_that_ignores_the_time_has_no_answer_for_a_product(site):
         reprice(shop, wine, price)
         shop.settle()
         assert shop.offers()[BOTTLE] == price
+
+
+def test_a_cache_that_tells_requests_apart_only_by_their_products_brings_no_price_back(site):
+    shop = followed(site, wine := simple(11, 1, 50), other := simple(12, 2, 30))
+    kept = {}
+    site.in_front = lambda path: kept.setdefault(dict(parse_qsl(path)).get("include", path), site.answer(path))
+    reprice(shop, wine, 20)
+    shop.settle()
+    reprice(shop, wine, 35)
+    shop.report_product(other)
+    shop.settle()
+    shop.report_product(wine)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 35
 
 
 def test_a_wine_returns_to_an_earlier_price_and_stock_at_once_whatever_its_webhooks_display(site):
