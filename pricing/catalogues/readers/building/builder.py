@@ -192,8 +192,9 @@ class RowBuilder:
             terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
         raw = RawRow._make((line, *fields.values()))
-        if unit.per not in (PER_BOTTLE, PER_CASE):
-            raw = self.cases.check(raw, cells, name=name, heading=self.context.size_text, per=unit.per)
+        per = "" if self.is_below_cases and self._has_only_pack(cells) else unit.per
+        if per not in (PER_BOTTLE, PER_CASE):
+            raw = self.cases.check(raw, cells, name=name, heading=self.context.size_text, per=per)
         # A fast check for almost all rows.
         is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
         if is_short and raw.title and not is_no_id(raw.source_id):
@@ -223,8 +224,10 @@ class RowBuilder:
         self.context = context
         self.has_section = bool(context.size or context.vintage or context.producer)
         per = PER_OF_KIND.get(self.price.kind, "")
-        if context.per != self.layout.context.per and not self.price.per:  # a heading says otherwise
+        is_said_by_heading = context.per != self.layout.context.per and not self.price.per
+        if is_said_by_heading:
             per = context.per
+        self.is_below_cases = is_said_by_heading and per == PER_CASE
         self.unit = PriceUnit(per, context.pack)
         self.defaults: Fields = {name: "" for name in RawRow._fields if name != "line"}
         self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
@@ -241,6 +244,10 @@ class RowBuilder:
             return PriceUnit(stated.per, stated.pack or self.unit.pack)
         is_in_case = cells[self.pack_place] not in ("", "1")
         return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
+
+    def _has_only_pack(self, cells: list[str]) -> bool:
+        """Returns whether a row has a pack, but no unit. “Cases of 12” above it may only say what it comes in."""
+        return cells[self.pack_place] not in ("", "1") and not cells[self.unit_place]
 
     def _identify_product(self, fields: Fields, cells: list[str], unit: PriceUnit) -> None:
         """Completes the fields that say which product it is: title, size, vintage, producer and ID."""

@@ -108,6 +108,15 @@ def test_a_heading_does_not_say_that_the_pack_of_a_row_is_sold(heading, pack):
     assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS], 1)
 
 
+@pytest.mark.parametrize("pack", [6, 12])
+def test_a_heading_of_cases_does_not_say_what_the_price_of_a_row_with_a_pack_is_for(pack):
+    data = table("Wine;Pack;Price", "Cases of 12;;", f"Hollin Barolo 2019;{pack};240", "Marten Rioja 2019;;168")
+    taken = take(data)
+    assert ([read_details(row).unclear for row in taken.raw], len(taken.questions)) == ([WAITS, ""], 1)
+    answered = take(data, chosen_columns={"": {"price": "price"}})
+    assert [read_details(row).terms.bottles for row in answered.raw] == [pack, 12]
+
+
 def test_a_documented_format_has_no_question_but_its_terse_case_waits():
     rows = ("1,Hollin Barolo 2019 (OWC 6),,420 USD,", "2,Marten Rioja 2019,12/750,14 USD,")
     taken = take(table("id,title,size,price,image_link", *rows), format="google-text")
