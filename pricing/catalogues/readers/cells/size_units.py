@@ -26,23 +26,29 @@ class ColumnUnits:
             usual = find_usual_unit(number)
             if list(list_bottle_sizes(number)) == [usual]:
                 proofs[usual] += count
-        self._units = _drop_strays(proofs + Counter(written))
+        cell_counts = proofs + Counter(written)
+        self._all_units = set(cell_counts)
+        self._units = _drop_strays(cell_counts)
         self._of_numbers = self._units.intersection(proofs)
 
     def find(self, number: str) -> str:
         """Returns the unit of a number, or "" if its usual unit and the column's give two bottles, or none."""
         usual = find_usual_unit(number)
+        if not usual:
+            return self._find_without_usual_unit(number)
         if usual in self._units:
             return usual
 
-        likely = self._units | {usual or "l"}  # `5` alone is no size, but it looks like litres
+        likely = self._units | {usual}
+        bottles = {try_read_packing(f"{number} {unit}") for unit in likely} - {None}
+        return usual if len(bottles) == 1 else ""
+
+    def _find_without_usual_unit(self, number: str) -> str:
+        """Returns the unit of a number such as `300`. Only the column tells it, so a stray cell makes us doubt too."""
+        likely = self._all_units | {"l"}  # `5` alone is no size, but it looks like litres
         units = [unit for unit in list_bottle_sizes(number) if unit in likely]
-        bottles = {try_read_packing(f"{number} {unit}") for unit in units}
-        if len(bottles) != 1:
-            return ""
-        if usual:
-            return usual
-        return units[0] if units[0] in self._of_numbers else ""  # `75cl` alone does not make `300` three litres
+        is_proven = len(units) == 1 and units[0] in self._of_numbers  # `75cl` alone does not make `300` three litres
+        return units[0] if is_proven else ""
 
 
 def find_usual_unit(number: str) -> str:

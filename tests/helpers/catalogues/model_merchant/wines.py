@@ -51,11 +51,13 @@ STRAYS = {
     "cl": {
         "375": Stock("Château Ambrecourt Sauternes", 2011, 375, 1, Decimal("44.00")),
         "500": Stock("Halmos Tokaji Aszu", 2017, 500, 1, Decimal("45.00")),
+        "300": Stock("Kurano Plum Wine", None, 300, 1, Decimal("12.00")),
     },
     "ml": {"75": Stock("Aldana Malbec", 2015, 750, 1, Decimal("58.00"))},
     "l": {"375": Stock("Château Ambrecourt Sauternes", 2011, 375, 1, Decimal("44.00"))},
 }
 TWO_SIZES = ("500", "1500")  # numbers that are a bottle both in millilitres and in centilitres
+WITHOUT_USUAL_UNIT = ("300", "600")  # the same, but only their column can tell their unit
 # These make a list long.
 OLD_VINTAGES = tuple(Stock("Marten Rioja Gran Reserva", year, 750, 1, Decimal("85.00")) for year in range(1970, 2010))
 BOXES = ("({}er Holzkiste)", "(OWC {})", "(Case of {})", "({}-bottle pack)")

@@ -156,7 +156,9 @@ def _has_two_sizes(cells: dict[str, Cell], layout: ListLayout) -> bool:
     if layout.unit_in == "nowhere" and layout.unit != "cl":
         return False
     size = cells.get("size") or cells.get("pack") or cells.get("unknown") or ""
-    return str(size).rpartition(layout.times)[2] in wines.TWO_SIZES
+    number = str(size).rpartition(layout.times)[2]
+    has_strays = layout.is_long and layout.sizes in IN_OWN_COLUMN and layout.unit_in == "nowhere"
+    return number in wines.TWO_SIZES or (has_strays and number in wines.WITHOUT_USUAL_UNIT)
 
 
 def _write_row(row: WrittenRow, number: int, layout: ListLayout, random: Random) -> dict[str, Cell]:

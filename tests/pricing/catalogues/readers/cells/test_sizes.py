@@ -131,8 +131,8 @@ def test_a_price_whose_name_ends_like_a_date_is_the_price(name):
 @pytest.mark.parametrize(
     ("usual", "stray", "number", "expected"),
     [
-        ("75", "375", "300", (1, 3_000)),
-        ("75", "750ml", "600", (1, 6_000)),
+        ("75", "375", "150", (1, 1_500)),
+        ("75", "1.5", "600", (1, 6_000)),
         ("750", "75", "1500", (1, 1_500)),
         ("0.75", "75", "500", (1, 500)),
         ("75", "750", "1500", HELD),
@@ -142,6 +142,13 @@ def test_a_stray_unit_changes_no_other_row(usual, stray, number, expected, count
     without, _ = read("Size;Price", *[usual] * count, number)
     with_strays, _ = read("Size;Price", *[usual] * count, *[stray] * stray_count, number)
     assert without[-1] == with_strays[-1] == expected
+
+
+@pytest.mark.parametrize("count", [2, 40])
+@pytest.mark.parametrize("stray", ["720", "720ml"])
+def test_a_number_without_a_usual_unit_waits_if_a_stray_unit_makes_it_another_bottle(stray, count):
+    packings, _ = read("Size;Price", *["75"] * count, stray, "300")  # two bottles of sake
+    assert packings == [(1, 750)] * count + [(1, 720), HELD]
 
 
 @pytest.mark.parametrize("column", ["Size", "Pack", "Fmt"])
