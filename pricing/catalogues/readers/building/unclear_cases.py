@@ -83,7 +83,7 @@ class CaseRows:
         """Returns the column in which the row may name a case, unless its cells say that this case is what is sold."""
         in_size = classify_size(size)
         has_pack = pack not in ("", "1")
-        if in_size is CaseWording.SOLD:  # “6 x 75cl”
+        if in_size is CaseWording.SOLD and not has_pack:  # “6 x 75cl”
             return None
         if has_pack and self._is_pack_sold:  # “Multipack” above 6
             return None

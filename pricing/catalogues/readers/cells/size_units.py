@@ -15,9 +15,9 @@ CELLS_PER_STRAY = 10  # a second unit is a slip if it has one cell, or one in so
 
 
 class ColumnUnits:
-    """The units of a column, without stray ones. `75` proves centilitres, but `500` and `6` prove nothing.
+    """The units of a column. `75` proves centilitres, but `500` and `6` prove nothing.
 
-    `written` has the units of the cells that state theirs.
+    A stray unit can make us doubt a number, but settles none. `written` has the units of the cells that state theirs.
     """
 
     def __init__(self, numbers: Iterable[str], written: Iterable[str]) -> None:
@@ -26,29 +26,25 @@ class ColumnUnits:
             usual = find_usual_unit(number)
             if list(list_bottle_sizes(number)) == [usual]:
                 proofs[usual] += count
-        cell_counts = proofs + Counter(written)
-        self._all_units = set(cell_counts)
-        self._units = _drop_strays(cell_counts)
-        self._of_numbers = self._units.intersection(proofs)
+        self._cell_counts = proofs + Counter(written)
+        self._of_numbers = _drop_strays(self._cell_counts).intersection(proofs)
 
     def find(self, number: str) -> str:
         """Returns the unit of a number, or "" if its usual unit and the column's give two bottles, or none."""
         usual = find_usual_unit(number)
-        if not usual:
-            return self._find_without_usual_unit(number)
-        if usual in self._units:
+        possible = list_bottle_sizes(number)
+        used = Counter({unit: count for unit, count in self._cell_counts.items() if unit in possible})
+        if usual in _drop_strays(used):
             return usual
 
-        likely = self._units | {usual}
-        bottles = {try_read_packing(f"{number} {unit}") for unit in likely} - {None}
-        return usual if len(bottles) == 1 else ""
-
-    def _find_without_usual_unit(self, number: str) -> str:
-        """Returns the unit of a number such as `300`. Only the column tells it, so a stray cell makes us doubt too."""
-        likely = self._all_units | {"l"}  # `5` alone is no size, but it looks like litres
-        units = [unit for unit in list_bottle_sizes(number) if unit in likely]
-        is_proven = len(units) == 1 and units[0] in self._of_numbers  # `75cl` alone does not make `300` three litres
-        return units[0] if is_proven else ""
+        likely = {*used, usual or "l"}  # `5` alone is no size, but it looks like litres
+        units = [unit for unit in possible if unit in likely]
+        bottles = {try_read_packing(f"{number} {unit}") for unit in units}
+        if len(bottles) != 1:
+            return ""
+        if usual:
+            return usual
+        return units[0] if units[0] in self._of_numbers else ""  # `75cl` alone does not make `300` three litres
 
 
 def find_usual_unit(number: str) -> str:

@@ -39,6 +39,7 @@ def read_last(header, usual, odd, **settings):
         ("Wine;Pack", ";1", ";1x6"),
         ("Wine;Pack", ";1 x 75cl", ";6 x 75cl"),
         ("Wine;Size;Pack", ";75cl;1", ";1 x 75cl;6"),
+        ("Wine;Size;Pack", ";75cl;1", ";6 x 75cl;6"),
         ("Wine;Size;Multipack", ";75cl;1", ";6/750;"),
     ],
 )
@@ -59,7 +60,6 @@ def test_an_odd_case_waits_for_an_answer_while_the_rest_imports(header, usual, o
         ("Wine;Size", ";75cl", ";2 x 6 x 75cl", 12),
         ("Wine;Size", ";75cl", ";Case of 6", 6),
         ("Wine;Size", ";75cl", ";1/750", 1),
-        ("Wine;Size;Pack", ";75cl;1", ";6 x 75cl;6", 6),
         ("Wine;Size;Multipack", ";75cl;1", ";75cl;6", 6),
         ("Wine;Sold as", ";Bottle", " (OWC 6);Case", 6),
     ],

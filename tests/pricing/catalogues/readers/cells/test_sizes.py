@@ -134,7 +134,7 @@ def test_a_price_whose_name_ends_like_a_date_is_the_price(name):
         ("75", "375", "150", (1, 1_500)),
         ("75", "1.5", "600", (1, 6_000)),
         ("750", "75", "1500", (1, 1_500)),
-        ("0.75", "75", "500", (1, 500)),
+        ("0.75", "375", "500", (1, 500)),
         ("75", "750", "1500", HELD),
     ],
 )
@@ -145,10 +145,13 @@ def test_a_stray_unit_changes_no_other_row(usual, stray, number, expected, count
 
 
 @pytest.mark.parametrize("count", [2, 40])
-@pytest.mark.parametrize("stray", ["720", "720ml"])
-def test_a_number_without_a_usual_unit_waits_if_a_stray_unit_makes_it_another_bottle(stray, count):
-    packings, _ = read("Size;Price", *["75"] * count, stray, "300")  # two bottles of sake
-    assert packings == [(1, 750)] * count + [(1, 720), HELD]
+@pytest.mark.parametrize(
+    ("usual", "stray", "number"),
+    [("75", "720", "300"), ("75", "720ml", "300"), ("750", "75", "600"), ("750", "1.5", "18"), ("0.75", "75", "500")],
+)
+def test_a_number_waits_if_a_stray_unit_makes_it_another_bottle(usual, stray, number, count):
+    *others, last = read("Size;Price", *[usual] * count, stray, number)[0]
+    assert (HELD in others, last) == (False, HELD)
 
 
 @pytest.mark.parametrize("column", ["Size", "Pack", "Fmt"])
