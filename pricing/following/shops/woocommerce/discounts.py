@@ -98,7 +98,7 @@ def find_only_price(currency: str, price_html: str) -> Decimal | None:
     if len(amounts) != 1 or not prices or not _comes_first(prices[0].amount, price_html):
         return None
     for price in prices:
-        is_labelled = _has_unknown_label(price) and not _has_only_amounts(area, currency)
+        is_labelled = _has_unknown_label(price) and not _has_only_two_amounts(price_html, currency)
         if is_labelled or has_condition(price, area) or _is_for_several(price):
             return None
     return prices[0].amount
@@ -137,13 +137,15 @@ def _has_unknown_label(price: ShownPrice) -> bool:
     return bool(shop_words.SALE_LABEL.sub("", label).strip())
 
 
-def _has_only_amounts(area: ProductArea, currency: str) -> bool:
-    """Returns whether nothing is displayed but numbers and the shop's own sign.
+def _has_only_two_amounts(price_html: str, currency: str) -> bool:
+    """Returns whether nothing is displayed but an old amount and one in `<ins>`, with the shop's own sign.
 
     The reader of pages takes a sign such as the rand's “R” for a word, and then misses the conditions of its amounts.
     """
-    words = [word for line in area.lines.values() for word in NUMBER.sub(" ", line.text).split()]
-    return all(word.isalpha() and currency in currencies_of(word) for word in words)
+    text = "\n".join(line.text for line in read_area(price_html).lines.values())
+    words, number_count = NUMBER.subn(" ", text)
+    has_only_signs = all(word.isalpha() and currency in currencies_of(word) for word in words.split())
+    return has_only_signs and number_count == 2 and "<ins" in price_html
 
 
 def _is_for_several(price: ShownPrice) -> bool:

@@ -133,6 +133,9 @@ def test_the_shops_own_currency_sign_is_no_condition(currency, label, discounted
         ("<ins>R280.00</ins><br>With code WINE30", None),
         ("<ins>R280.00</ins> for members <span>Save R120.00</span>", None),
         ("-R120.00", None),
+        ('<span class="save">R120.00</span>', None),
+        ("<table><tr><td>6</td><td><ins>R280.00</ins></td></tr></table>", None),
+        ('<ins>R280.00</ins> <small class="woocommerce-price-suffix">for members</small>', None),
     ],
 )
 def test_a_price_in_rand_is_no_discount_if_it_has_a_condition_or_a_minus(after_struck, discounted):
