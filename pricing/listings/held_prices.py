@@ -1,6 +1,6 @@
 """Keeps a webhook's doubted prices from its listings, and saves what else the webhook says of these products.
 
-Call these functions in the webhook's transaction. `listings` are the locked ones from before it, by system ID.
+Call these functions in a transaction. `listings` are the locked ones from before the webhook, by system ID.
 """
 
 from __future__ import annotations
@@ -9,10 +9,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from pricing.listings import list_waits, state
+from pricing.listings import list_waits, removal, shown_price_rules, state
 from pricing.listings.appearances import Appearance
-from pricing.models import Listing, Merchant
-from pricing.names.listed import ListedPrice
+from pricing.models import Listing, ListWait, Merchant
+from pricing.names.listed import ListedPrice, PricePair
+
+OUTDATED_REASON = "changed by a webhook, but the shop does not answer"
 
 
 def hold(
@@ -44,6 +46,26 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
         if list_waits.is_late(price, listings):
             outdated = outdated.filter(quantity__gt=price.quantity or 0)
         outdated.update(quantity=price.quantity, counted_at=price.occurred_at)
+
+
+def lapse_outdated(merchant: Merchant, *, now: datetime) -> None:
+    """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits."""
+    waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
+    offered = state.locking_rows().filter(merchant=merchant, price__isnull=False)
+    listings = list(offered.filter(system_id__in=waits.values("system_id")))
+    by_system_id = {wait.system_id: wait for wait in waits}
+    outdated = [each for each in listings if _is_outdated(each, by_system_id.get(each.system_id))]
+    removal.lapse(merchant, outdated, reason=OUTDATED_REASON, now=now)
+
+
+def _is_outdated(listing: Listing, wait: ListWait | None) -> bool:
+    if wait is None:
+        return False
+    sent = PricePair(wait.entered_price, wait.displayed_price)
+    known = state.price_pair(listing)
+    if wait.has_new_details:
+        return not shown_price_rules.is_own_price_unchanged(sent, known)
+    return shown_price_rules.is_raised(sent, known)
 
 
 def _find_new_doubts(

@@ -31,7 +31,8 @@ An export…
 
 A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
 leaving the product out. Waits compare the shop's own prices, before a plugin's discount. If a waiting price comes with
-another wine's name, the old offer ends.
+another wine's name, the old offer ends. If it is higher or has new details, that offer lapses once the shop fails to
+answer (held_prices.py).
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -75,12 +76,14 @@ def begin(
     doubted: Sequence[ListedPrice],
     awaited: Collection[str],
     is_restored: bool,
+    has_own_price: bool,
     now: datetime,
 ) -> None:
     """Begins or renews the waits of a webhook that has just been recorded, and asks the shop.
 
     `before` has its listings as they were, by system ID. `awaited` are the system IDs of variations of which only the
-    list can tell whether they are on sale. `is_restored`: the product has come back from the bin.
+    list can tell whether they are on sale. `is_restored`: the product has come back from the bin. Without
+    `has_own_price`, it is a variable product, and the prices are those that we have stored for its variations.
     """
     shop = early_readings.select_shops_with_list().filter(merchant=merchant).only("kind", "checked_at").first()
     if shop is None:
@@ -95,7 +98,7 @@ def begin(
         system_ids -= _find_superseded(shop, certain, before)
     after = shop_products.load_by_system_id(merchant.pk, system_ids)
     appearances = _describe_webhook(after, certain, doubted)
-    doubted_pairs = {price.system_id: price.pair for price in doubted if price.system_id not in late}
+    waiting = {price.system_id: price for price in doubted if price.system_id not in late}
 
     begun = []
     for wait in _load_or_make(merchant, system_ids.union(awaited), now):
@@ -104,14 +107,16 @@ def begin(
         new = appearances.get(wait.system_id, NOT_ON_SALE)
         is_awaited = wait.system_id in awaited
         is_changed = new != old or is_awaited
+        price = waiting.get(wait.system_id)
+        is_back = is_restored and not _repeats_rise(wait, price, listing)
         if is_changed:
             _renew(wait, old, now)
             _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
-        pair = doubted_pairs.get(wait.system_id)
-        if pair:
-            wait.discounted_price = pair.discounted
-        if pair and (is_changed or is_restored):
-            _note_display(wait, new, pair, listing, is_restored=is_restored)
+        if price and price.pair and (is_changed or has_own_price):
+            wait.discounted_price = price.pair.discounted
+            wait.has_new_details = _has_new_details(price, after.get(wait.system_id))
+        if price and price.pair and (is_changed or is_restored):
+            _note_display(wait, new, price.pair, listing, is_restored=is_back)
         if is_changed or new.is_entered:  # a waiting price may come again although visitors see a new one
             wait.asked_at = now if is_woocommerce else None
             begun.append(wait)
@@ -181,6 +186,21 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         wait.is_urgent = True
     if not is_awaited:  # if the product is back as it was, that no longer counts as replaced
         wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
+
+
+def _repeats_rise(wait: ListWait, price: ListedPrice | None, listing: Listing | None) -> bool:
+    """Returns whether a price is above the listing's, while an earlier webhook still has no answer."""
+    if not (wait.is_urgent and price and price.pair and listing):
+        return False
+    return shown_price_rules.is_raised(price.pair, state.price_pair(listing))
+
+
+def _has_new_details(price: ListedPrice, listing: Listing | None) -> bool:
+    """Returns whether a price has another name or another statement on VAT than its listing."""
+    if listing is None:
+        return False
+    stored = state.listing_details(listing)
+    return price.listed.name != stored.name or price.listed.tax not in ("", stored.tax)
 
 
 def _note_display(
@@ -385,5 +405,5 @@ def _save(waits: Sequence[ListWait]) -> None:
         waits,
         update_conflicts=True,
         unique_fields=["merchant", "system_id"],
-        update_fields=["began_at", "replaced", "outdated", "is_urgent", "asked_at", *prices],
+        update_fields=["began_at", "replaced", "outdated", "is_urgent", "asked_at", "has_new_details", *prices],
     )

@@ -1,4 +1,4 @@
-"""Ends the offers of listings that are missing from a merchant's file or a followed shop's list."""
+"""Ends the offers of listings that a merchant's file or a followed shop no longer has, or does not confirm."""
 
 from __future__ import annotations
 
@@ -35,6 +35,20 @@ def mark_missing(
         wines = lock_wines(listing.wine_id for listing in new)
         wine_offers.end_offers(merchant, ended, wines, attributes, now)
     return [listing.source_id for listing in listings if listing not in new]
+
+
+def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: datetime) -> None:
+    """Lets the offers of locked listings lapse, so that their return is no news. Call it in a transaction.
+
+    They lapse at the time of their last data, so that any later price brings them back.
+    """
+    ended = []
+    for listing in listings:
+        listing.price = listing.price_digest = None
+        ended += _find_without_price([listing], listing.occurred_at or now, reason, is_lapse=True)
+    state.save(listings)
+    wines = lock_wines(listing.wine_id for listing in listings)
+    wine_offers.end_offers(merchant, ended, wines, {}, now)
 
 
 def remove_from_file(

@@ -11,6 +11,7 @@ class Migration(migrations.Migration):
         migrations.AddField(
             "listwait", "discounted_price", models.DecimalField(blank=True, decimal_places=2, max_digits=14, null=True)
         ),
+        migrations.AddField("listwait", "has_new_details", models.BooleanField(default=False, db_default=False)),
         migrations.AddField("listwait", "outdated", models.JSONField(default=list, db_default=[])),
         migrations.AddField("pricesource", "products_due_at", models.DateTimeField(null=True, editable=False)),
         migrations.AddField("pricesource", "products_paced_until", models.DateTimeField(null=True, editable=False)),

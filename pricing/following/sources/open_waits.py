@@ -42,7 +42,7 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
     prices = []
     for listing in listings.values():
         wait = by_system_id.get(listing.system_id)
-        if wait and wait.entered_price and not _repeats_discount(wait, listing):
+        if wait and wait.entered_price and not (wait.has_new_details or _repeats_discount(wait, listing)):
             prices.append(_read_waiting_price(wait, listing, now))
 
     settled = shown_prices.settle_without_list(merchant, prices, listings, has_lost_list=True)
@@ -52,7 +52,7 @@ def _give_up(merchant: Merchant, system_ids: Sequence[str], now: datetime) -> No
 
 def _repeats_discount(wait: ListWait, listing: Listing) -> bool:
     """Returns whether the webhook has displayed the discounted price that the shop's list has given us."""
-    return wait.discounted_price is not None and wait.discounted_price == listing.discounted_price == listing.price
+    return wait.discounted_price is not None and wait.discounted_price == listing.discounted_price
 
 
 def _read_waiting_price(wait: ListWait, listing: Listing, now: datetime) -> ListedPrice:

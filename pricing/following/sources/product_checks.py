@@ -19,7 +19,7 @@ from pricing.following.shops.price_lists import NoPriceListError
 from pricing.following.shops.woocommerce import single_products
 from pricing.following.shops.woocommerce.price_list import WOOCOMMERCE_PAGE
 from pricing.following.sources.product_answers import record_answer
-from pricing.listings import early_readings, list_waits, product_requests
+from pricing.listings import early_readings, held_prices, list_waits, product_requests
 from pricing.models import ListWait, Merchant, PriceSource
 from pricing.tables.limits import UnreadableFileError
 
@@ -61,6 +61,8 @@ def _handle_failure(
 ) -> None:
     """Tries again after a passing failure, and otherwise asks for the whole list."""
     now = timezone.now()
+    if not isinstance(error, HostBusyError):
+        held_prices.lapse_outdated(merchant, now=now)
     product_requests.count_requests(merchant, requests, now=now)
     waited = now - min((wait.asked_at for wait in waits if wait.asked_at), default=now)
     delay = _find_retry_delay(error, waited)

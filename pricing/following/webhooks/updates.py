@@ -28,6 +28,7 @@ def record_update(
 ) -> list[ListingResult]:
     """Records the prices and removed listings of a webhook. The results name the listings by their system IDs."""
     # Complete the update with what we know of its product, and lock its listings.
+    has_own_price = bool(update.prices)
     update = apply_product_state(merchant, update)
     by_system_id, only_exported = shop_products.find_for_webhook(
         merchant, update.prices, removed=update.removed, handle=update.handle, now=now
@@ -68,6 +69,7 @@ def record_update(
         doubted=settled.doubted,
         awaited=update.awaited,
         is_restored=update.is_restored,
+        has_own_price=has_own_price,
         now=now,
     )
 

@@ -222,7 +222,7 @@ def test_without_its_list_a_net_shops_first_change_arrives_but_no_other_vat_on_t
     with shop.failing_list(403):
         reprice(shop, wine, entered)
         shop.settle()
-        assert shop.offers() == {BOTTLE: 48}
+        assert shop.offers() == ({} if price > 48 else {BOTTLE: 48})
         for _ in range(2):
             shop.pass_minutes(16)
         assert shop.offers() == {BOTTLE: price}

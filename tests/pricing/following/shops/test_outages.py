@@ -1,0 +1,137 @@
+"""While a followed WooCommerce shop does not answer, we offer no price that its webhooks have disproved."""
+
+from decimal import Decimal
+
+import pytest
+from django.core import mail
+from django.utils import timezone
+
+from alerts.services import AlertRequest, create_alert
+from pricing.models import CatalogueSettings, Listing, PriceSource
+from tests.helpers import cast
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.pictures.shop import Answer
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+BOTTLE = ShopWine(1)
+
+
+def followed(site, product, **options):
+    """Returns a shop whose product we know from the list and from a webhook."""
+    shop = WooCommerceShop(site, [product, simple(90, 9, 50)], **options)
+    shop.follow()
+    CatalogueSettings.objects.update(smallest_share=1)
+    shop.report_product(product)
+    reprice(shop, product, product.variants[0].regular - 10)
+    shop.pass_minutes(20)
+    shop.check()
+    return shop
+
+
+def reprice(shop, product, price):
+    product.variants[0].regular = Decimal(price)
+    shop.report_variant(product, product.variants[0])
+    shop.settle()
+
+
+def pass_half_an_hour(shop):
+    for _ in range(4):
+        shop.pass_minutes(10)
+
+
+def watch(shop, **request):
+    wine = Listing.objects.get(system_id="woocommerce/11").wine
+    request = AlertRequest(currency="USD", **request)
+    create_alert(user=cast.person("bob"), wine=wine, alert_request=request, now=timezone.now())
+    shop.settle()
+
+
+@pytest.mark.parametrize("status", [403, 502])
+def test_a_rise_ends_the_old_offer_at_once_and_the_new_one_is_no_return_to_stock(site, status):
+    shop = followed(site, wine := simple(11, 1, 40))
+    watch(shop, kind="back")
+    with shop.failing_list(status):
+        reprice(shop, wine, 45)
+        watch(shop, target=Decimal(35))
+        assert BOTTLE not in shop.offers()
+    shop.check()
+    assert (shop.offers()[BOTTLE], mail.outbox) == (45, [])
+
+
+@pytest.mark.parametrize("price", [30, 25])
+def test_a_purchase_or_a_cut_keeps_the_offer(site, price):
+    shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
+    with shop.failing_list(403):
+        reprice(shop, wine, price)
+        assert shop.offers()[BOTTLE] == 36
+
+
+def test_a_rise_by_just_the_vat_keeps_the_vat(site):
+    shop = followed(site, wine := simple(11, 1, 35), tax_factor="1.2")
+    with shop.failing_list(403):
+        for price in (30, 27):
+            reprice(shop, wine, price)
+            pass_half_an_hour(shop)
+            assert shop.offers() == shop.best_prices()
+
+
+@pytest.mark.parametrize("change", ["title", "suffix"])
+def test_a_new_price_with_new_details_does_not_count_for_the_old_ones(site, change):
+    shop = followed(site, wine := simple(11, 1, 50))
+    watch(shop, target=Decimal(35))
+    with shop.failing_list(403):
+        if change == "title":
+            wine.draft_name = "Domaine Essai Cuvée 1 2019 (damaged label)"
+        else:
+            shop.suffix = "ex VAT"
+        reprice(shop, wine, 30)
+        pass_half_an_hour(shop)
+    assert (BOTTLE in shop.offers(), mail.outbox) == (False, [])
+
+
+def test_the_price_of_a_minimum_order_does_not_become_that_of_a_bottle(site, monkeypatch):
+    entry = WooCommerceShop._entry
+    monkeypatch.setattr(WooCommerceShop, "_entry", lambda *given: entry(*given) | {"add_to_cart": {"minimum": 6}})
+    shop = followed(site, wine := simple(11, 1, 50))
+    before = shop.offers()
+    PriceSource.objects.update(paused_at=timezone.now())
+    shop.report_product(wine)
+    shop.settle()
+    assert shop.offers() == before
+
+
+@pytest.mark.parametrize(("discount", "expected"), [(20, 32), (0, 40)])
+def test_a_variable_products_webhook_neither_ends_nor_renews_the_discount_of_a_variation(site, discount, expected):
+    shop = followed(site, wine := with_sizes(10, 1, 50, 90))
+    shop.discount = 20
+    shop.check()
+    with shop.failing_list(403):
+        shop.discount = discount
+        shop.report_variant(wine, wine.variants[0])
+        shop.report_product(wine)
+        pass_half_an_hour(shop)
+    assert shop.offers()[BOTTLE] == expected
+
+
+def test_a_discounted_wine_does_not_return_without_its_discount(site):
+    shop = followed(site, wine := simple(11, 1, 50))
+    shop.discount = 20
+    shop.check()
+    with shop.failing_list(403):
+        for stock in (0, 3):
+            wine.variants[0].stock = stock
+            shop.report_product(wine)
+        pass_half_an_hour(shop)
+    assert BOTTLE not in shop.offers()
+
+
+def test_a_cached_list_does_not_give_a_restored_wine_its_price_from_before_a_rise(site):
+    shop = followed(site, wine := simple(11, 1, 30))
+    site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
+    with shop.cached_list():
+        reprice(shop, wine, 40)
+        shop.report_deletion(wine)
+        shop.report_restoring(wine)
+        shop.check()
+        assert BOTTLE not in shop.offers()
