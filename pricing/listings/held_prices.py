@@ -9,9 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
+from django.db.models import F
+
 from pricing.listings import list_waits, removal, shown_price_rules, state
 from pricing.listings.appearances import Appearance
-from pricing.models import Listing, ListWait, Merchant
+from pricing.models import AnyOffer, Listing, ListWait, Merchant
 from pricing.names.listed import ListedPrice, PricePair
 
 OUTDATED_REASON = "changed by a webhook, but the shop does not answer"
@@ -85,4 +87,10 @@ def _find_new_doubts(
 
 
 def _offers_same_wine(listing: Listing, price: ListedPrice) -> bool:
-    return listing.price is not None and not state.contradicts(price.listed, listing)
+    is_on_sale = listing.price is not None or _has_lapsed(listing)
+    return is_on_sale and not state.contradicts(price.listed, listing)
+
+
+def _has_lapsed(listing: Listing) -> bool:
+    offer = AnyOffer.objects.filter(merchant=listing.merchant_id, wine=listing.wine_id, terms=listing.terms)
+    return offer.filter(withdrawn_at=F("lapsed_at")).exists()

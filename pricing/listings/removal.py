@@ -10,6 +10,7 @@ from django.db import transaction
 from pricing.listings import state, wine_offers
 from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
 from pricing.models import Listing, Merchant
+from pricing.offers.services import withdraw_offers
 
 MISSING_REASON = "missing from the shop’s list"
 REPLACED_REASON = "listed under another ID"
@@ -40,15 +41,28 @@ def mark_missing(
 def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: datetime) -> None:
     """Lets the offers of locked listings lapse, so that their return is no news. Call it in a transaction.
 
-    They lapse at the time of their last data, so that any later price brings them back.
+    They lapse at the time of their last data, so that any later price brings them back. No dearer listing takes over,
+    since that price would then look like a drop.
     """
-    ended = []
+    old_prices = [listing.price for listing in listings]
     for listing in listings:
         listing.price = listing.price_digest = None
-        ended += _find_without_price([listing], listing.occurred_at or now, reason, is_lapse=True)
     state.save(listings)
-    wines = lock_wines(listing.wine_id for listing in listings)
-    wine_offers.end_offers(merchant, ended, wines, {}, now)
+    lock_wines(listing.wine_id for listing in listings)
+
+    for listing, old_price in zip(listings, old_prices, strict=True):
+        others = Listing.objects.filter(merchant=merchant, wine=listing.wine_id, terms=listing.terms)
+        if listing.wine_id is None or others.filter(price__lte=old_price).exists():
+            continue
+        withdraw_offers(
+            merchant=merchant,
+            wine_ids=[listing.wine_id],
+            terms=listing.terms,
+            at=listing.occurred_at or now,
+            why=reason,
+            now=now,
+            is_lapse=True,
+        )
 
 
 def remove_from_file(

@@ -61,7 +61,8 @@ def _handle_failure(
 ) -> None:
     """Tries again after a passing failure, and otherwise asks for the whole list."""
     now = timezone.now()
-    if not isinstance(error, HostBusyError):
+    is_short_pause = isinstance(error, HostBusyError) and error.wait <= RETRY_FOR
+    if not is_short_pause:
         held_prices.lapse_outdated(merchant, now=now)
     product_requests.count_requests(merchant, requests, now=now)
     waited = now - min((wait.asked_at for wait in waits if wait.asked_at), default=now)

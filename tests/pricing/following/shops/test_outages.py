@@ -1,12 +1,17 @@
 """While a followed WooCommerce shop does not answer, we offer no price that its webhooks have disproved."""
 
+from datetime import timedelta
 from decimal import Decimal
+from unittest.mock import Mock
 
 import pytest
 from django.core import mail
 from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
+from pricing.fetching.hosts import HostBusyError
+from pricing.following.shops.woocommerce import single_products
+from pricing.listings import early_readings
 from pricing.models import CatalogueSettings, Listing, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
@@ -52,11 +57,32 @@ def test_a_rise_ends_the_old_offer_at_once_and_the_new_one_is_no_return_to_stock
     shop = followed(site, wine := simple(11, 1, 40))
     watch(shop, kind="back")
     with shop.failing_list(status):
+        reprice(shop, wine, 40)
         reprice(shop, wine, 45)
         watch(shop, target=Decimal(35))
         assert BOTTLE not in shop.offers()
     shop.check()
     assert (shop.offers()[BOTTLE], mail.outbox) == (45, [])
+
+
+def test_a_dearer_product_of_the_same_wine_does_not_make_a_rise_a_drop(site):
+    shop = followed(site, wine := simple(11, 1, 40))
+    shop.products.append(simple(12, 1, 50))
+    shop.check()
+    with shop.failing_list():
+        reprice(shop, wine, 35)
+        watch(shop, kind="any")
+    shop.check()
+    assert (shop.offers()[BOTTLE], mail.outbox) == (35, [])
+
+
+@pytest.mark.parametrize(("seconds", "is_offered"), [(5, True), (3_600, False)])
+def test_a_rise_ends_the_old_offer_if_we_must_not_ask_for_a_long_time(site, monkeypatch, seconds, is_offered):
+    shop = followed(site, wine := simple(11, 1, 40))
+    monkeypatch.setattr(single_products, "read", Mock(side_effect=HostBusyError("shop", timedelta(seconds=seconds))))
+    monkeypatch.setattr(early_readings, "ask_for_list", Mock())
+    reprice(shop, wine, 45)
+    assert (BOTTLE in shop.offers()) is is_offered
 
 
 @pytest.mark.parametrize("price", [30, 25])
