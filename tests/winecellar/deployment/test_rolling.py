@@ -283,6 +283,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
         "This code does not know the column products_paced_until of pricing_pricesource. "
         "This code does not know the column asked_at of pricing_listwait. "
         "This code does not know the column discounted_price of pricing_listwait. "
+        "This code does not know the column has_new_details of pricing_listwait. "
         "This code does not know the column outdated of pricing_listwait.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
