@@ -107,16 +107,17 @@ def begin(
         new = appearances.get(wait.system_id, NOT_ON_SALE)
         is_awaited = wait.system_id in awaited
         is_changed = new != old or is_awaited
-        price = waiting.get(wait.system_id)
-        is_back = is_restored and not _repeats_rise(wait, price, listing)
+        if old.is_entered and new == NOT_ON_SALE:
+            _outdate_replaced_prices(wait)
         if is_changed:
             _renew(wait, old, now)
             _expect(wait, new, is_late=wait.system_id in late, is_awaited=is_awaited)
+        price = waiting.get(wait.system_id)
         if price and price.pair and (is_changed or has_own_price):
             wait.discounted_price = price.pair.discounted
             wait.has_new_details = _has_new_details(price, after.get(wait.system_id))
         if price and price.pair and (is_changed or is_restored):
-            _note_display(wait, new, price.pair, listing, is_restored=is_back)
+            _note_display(wait, new, price.pair, listing, is_restored=is_restored)
         if is_changed or new.is_entered:  # a waiting price may come again although visitors see a new one
             wait.asked_at = now if is_woocommerce else None
             begun.append(wait)
@@ -160,6 +161,12 @@ def is_late(price: ListedPrice, listings: Mapping[str, Listing]) -> bool:
     return listing is not None and state.is_older(price, listing)
 
 
+def _outdate_replaced_prices(wait: ListWait) -> None:
+    """Keeps a cached list from bringing a product back at the price before one that the shop has never answered."""
+    prices = [old.as_json() for old in _list_replaced(wait) if old.price]
+    wait.outdated = [*wait.outdated, *prices][-MAX_REPLACED:]
+
+
 def _renew(wait: ListWait, old: Appearance, now: datetime) -> None:
     """Starts a wait again, and remembers the appearance that the webhook has replaced."""
     if now - wait.began_at > CACHE_TIME:
@@ -186,13 +193,6 @@ def _expect(wait: ListWait, new: Appearance, *, is_late: bool, is_awaited: bool)
         wait.is_urgent = True
     if not is_awaited:  # if the product is back as it was, that no longer counts as replaced
         wait.replaced = [old.as_json() for old in _list_replaced(wait) if not old.may_appear_as(new)]
-
-
-def _repeats_rise(wait: ListWait, price: ListedPrice | None, listing: Listing | None) -> bool:
-    """Returns whether a price is above the listing's, while an earlier webhook still has no answer."""
-    if not (wait.is_urgent and price and price.pair and listing):
-        return False
-    return shown_price_rules.is_raised(price.pair, state.price_pair(listing))
 
 
 def _has_new_details(price: ListedPrice, listing: Listing | None) -> bool:
