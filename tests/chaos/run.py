@@ -43,6 +43,7 @@ SELECT (SELECT count(*) FROM chaos_effect WHERE id > %s) + (SELECT count(*) FROM
 WAITING = "SELECT count(*) FROM jobs_delivery"
 # Some hundred deliveries always wait up to a second for a larger batch. These wait for longer.
 LATE = "SELECT count(*) FROM (SELECT FROM jobs_delivery WHERE visible_at < now() - interval '3 seconds' LIMIT %s) late"
+HAS_HUNG = "SELECT EXISTS (SELECT FROM jobs_task_result WHERE strpos(errors::text, 'TimeLimitError') > 0)"
 POISON_WAITING = "SELECT count(*) FROM jobs_delivery WHERE key LIKE '%poison-%'"
 WORKING = "SELECT count(*) FROM processed_messages WHERE consumer_name IN ('chaos-strict', 'price-history')"
 REDRIVES_RUNNING = "SELECT count(*) FROM jobs_redrive WHERE ended_at IS NULL"
@@ -196,6 +197,7 @@ class Run:
             self._wait(site, lambda: site.is_up() and self._is_calm(site), "healed: what piled up is being done")
             self.result.after = self._rate(site, "healed")
             self._orphans(site)
+            self._wait(site, lambda: site.execute(HAS_HUNG)[0][0], "a task hangs until its time limit")
             if self.options.purchases:
                 self._wait(site, lambda: site.execute(BOTH_ENDS)[0][0], "some cards pay and some are declined")
                 self.print_progress("operators undo purchases")
