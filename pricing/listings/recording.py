@@ -30,7 +30,7 @@ from pricing.models import Listing, Merchant, Wine
 from pricing.names.listed import ListedPrice, MatchedBy
 from pricing.names.stated_years import SettledYears
 from pricing.offers.services import ObservationResult, record_observations
-from pricing.price_rules import PriceObservation
+from pricing.price_rules import PriceObservation, WineTerms
 
 BY_MATCHER = (MatchedBy.NAME, MatchedBy.GTIN, MatchedBy.LWIN)
 
@@ -151,7 +151,9 @@ def _record(batch: _ListingBatch) -> list[ListingResult]:
     wine_store.remember(wine_changes, now=batch.now, retagged=_find_retagged(changed, wines))
 
     # End the offers that the listings have left, and record the prices.
-    checked = [_check_price(batch, new, locked[new.source_id]) for new in prices]
+    system_ids = [listings[new.source_id].system_id for new in prices]
+    waiting = wine_offers.find_waiting_offers(batch.merchant, wines.keys(), except_for=system_ids)
+    checked = [_check_price(batch, new, locked[new.source_id], waiting) for new in prices]
     ended = _find_ended(batch, changed, checked)
     wine_offers.end_offers(batch.merchant, ended, wines, batch.attributes, batch.now)
     outcomes = _record_offers(batch, checked, listings)
@@ -306,15 +308,20 @@ def _find_retagged(changed: Iterable[_LockedListing], wines: Mapping[str, Wine])
     return [wines[wine_id] for wine_id in wine_ids if wine_id]
 
 
-def _check_price(batch: _ListingBatch, new: ListedPrice, locked: _LockedListing) -> _CheckedPrice:
+def _check_price(
+    batch: _ListingBatch, new: ListedPrice, locked: _LockedListing, waiting_offers: Collection[WineTerms]
+) -> _CheckedPrice:
     listing = locked.listing
+    kept_reason = find_kept_reason(listing, new)
+    if kept_reason is None and (listing.wine_id, listing.terms) in waiting_offers:
+        kept_reason = KeptReason.TAX_UNCLEAR
     digests = batch.file.digests.get(new.source_id)
     is_current = listing.occurred_at == new.occurred_at
     may_be_arrival = batch.has_arrivals and new.source_id not in batch.file.no_arrivals
     return _CheckedPrice(
         new=new,
         listing=listing,
-        kept_reason=find_kept_reason(listing, new),
+        kept_reason=kept_reason,
         row_number=digests.n if digests and is_current else None,
         is_arrival=may_be_arrival and _is_newly_listed(listing, locked.before),
     )

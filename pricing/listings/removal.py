@@ -9,7 +9,7 @@ from django.db import transaction
 
 from pricing.listings import state, wine_offers
 from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
-from pricing.models import Listing, Merchant
+from pricing.models import AnyOffer, Listing, Merchant
 from pricing.offers.services import withdraw_offers
 
 MISSING_REASON = "missing from the shop’s list"
@@ -41,24 +41,23 @@ def mark_missing(
 def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: datetime) -> None:
     """Lets the offers of locked listings lapse, so that their return is no news. Call it in a transaction.
 
-    They lapse at the time of their last data, so that any later price brings them back. No dearer listing takes over,
-    since that price would then look like a drop.
+    They lapse at the time of their last data, so that any later price brings them back. No other listing takes over,
+    since a dearer one would make that price look like a drop: see `wine_offers.find_waiting_offers`.
     """
-    old_prices = [listing.price for listing in listings]
     for listing in listings:
         listing.price = listing.price_digest = None
     state.save(listings)
     lock_wines(listing.wine_id for listing in listings)
 
-    for listing, old_price in zip(listings, old_prices, strict=True):
-        others = Listing.objects.filter(merchant=merchant, wine=listing.wine_id, terms=listing.terms)
-        if listing.wine_id is None or others.filter(price__lte=old_price).exists():
+    for listing in listings:
+        offer = AnyOffer.objects.filter(merchant=merchant, wine=listing.wine_id, terms=listing.terms).first()
+        if offer is None:
             continue
         withdraw_offers(
             merchant=merchant,
-            wine_ids=[listing.wine_id],
-            terms=listing.terms,
-            at=listing.occurred_at or now,
+            wine_ids=[offer.wine_id],
+            terms=offer.terms,
+            at=max(listing.occurred_at or now, offer.seen_at),
             why=reason,
             now=now,
             is_lapse=True,

@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from django.conf import settings
-from django.db.models import Exists, OuterRef, Q, QuerySet, Value
+from django.db.models import Exists, F, OuterRef, Q, QuerySet, Value
 from django.db.models.functions import Coalesce
 
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
@@ -190,6 +190,23 @@ def _list_other_products(prices: Iterable[_ProductPrice], product: ShopProduct) 
     return [price.observation for price in prices if price.product.is_apart_from(product)]
 
 
+def find_waiting_offers(
+    merchant: Merchant, wine_ids: Collection[str], *, except_for: Collection[str]
+) -> set[WineTerms]:
+    """Returns the lapsed offers that wait for the shop's answer about one of their products.
+
+    Their other listings must not change them, or that answer would look like a drop or a return to stock. `except_for`
+    are the system IDs of the products that are being recorded.
+    """
+    waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
+    awaited = waits.exclude(system_id__any_of=except_for).values("system_id")
+    lapsed_offer = AnyOffer.objects.filter(
+        merchant=merchant, wine=OuterRef("wine"), terms=OuterRef("terms"), withdrawn_at=F("lapsed_at")
+    )
+    unpriced = Listing.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, price=None)
+    return set(unpriced.filter(Exists(lapsed_offer), system_id__in=awaited).values_list("wine_id", "terms"))
+
+
 @dataclass(frozen=True, slots=True)
 class EndedListing:
     """A listing that is no longer this wine on these terms, or no longer has a price."""
@@ -235,6 +252,8 @@ def end_offers(
     if not ended:
         return []
     wine_ids = {each.wine_id for each in ended}
+    waiting = find_waiting_offers(merchant, wine_ids, except_for=[each.product.system_id for each in ended])
+    ended = [each for each in ended if each.wine_terms not in waiting]
     on_sale = _load_products(_with_price(merchant, wine_ids), now)
     heirs = [heir for each in ended for heir in _list_heirs(each, on_sale[each.wine_terms])]
     remaining = exchange_rates.cheapest_by_offer(heirs)
