@@ -49,6 +49,10 @@ class Appearance(NamedTuple):
     def as_json(self) -> dict[str, Any]:
         return self._asdict() | {"price": str(self.price or "")}
 
+    def at(self, price: Decimal | None) -> Appearance:
+        """Returns the same wine at another price, if it is on sale."""
+        return self._replace(price=price) if self.price else self
+
     def may_appear_as(self, other: Appearance) -> bool:
         """Returns whether both are the same, or `other` may be this entered price as visitors see it."""
         if self.price and other.price and self.is_entered and not other.is_entered:

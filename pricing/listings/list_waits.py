@@ -30,9 +30,9 @@ An export…
   has another price               dropped                     none     quiet    urgent   doubted  shown_prices.py
 
 A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
-leaving the product out. Waits compare the shop's own prices, before a plugin's discount. If a waiting price comes with
-another wine's name, the old offer ends. If it is higher or has new details, that offer lapses once the shop fails to
-answer (held_prices.py).
+leaving the product out. Waits compare the shop's own prices, before a plugin's discount, but also remember a discount
+that an answer has ended. If a waiting price comes with another wine's name, the old offer ends. If it is higher or has
+new details, that offer lapses once the shop fails to answer (held_prices.py).
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -259,16 +259,29 @@ def finish_request(
     """Quietens the waits that a request for products has answered. The others become urgent."""
     appearances = {row.system_id: Appearance.of_price(row) for row in rows}
     late = {row.system_id for row in rows if is_late(row, listings)}
+    ended_discounts = _find_ended_discounts(rows, listings)
     waits = list(_select(merchant, asked).select_for_update(skip_locked=True))  # a webhook is renewing the locked ones
     for wait in waits:
         listed = appearances.get(wait.system_id, NOT_ON_SALE)
         if is_answer(wait, listed, read_at=read_at, is_whole_list=False) and wait.system_id not in late:
+            if ended := ended_discounts.get(wait.system_id):
+                wait.outdated = [*wait.outdated, ended.as_json()]
             _quieten(wait, listed)
         else:
             wait.is_urgent = True
         if wait.asked_at and wait.asked_at <= read_at:
             wait.asked_at = None
     _save(waits)
+
+
+def _find_ended_discounts(rows: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> dict[str, Appearance]:
+    """Returns the products at those of their discounted prices that the rows no longer have, by system ID."""
+    ended = {}
+    for row in rows:
+        listing = listings.get(row.system_id)
+        if listing and listing.discounted_price not in (None, row.price):
+            ended[row.system_id] = Appearance.of_listing(listing).at(listing.discounted_price)
+    return ended
 
 
 def _quieten(wait: ListWait, listed: Appearance) -> None:
@@ -284,7 +297,9 @@ def drop_outdated(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[List
     """Returns a file's rows without those that are no answer to their waits."""
     if not file.is_shop_list:
         return list(rows)
-    outdated = _find_outdated(file, {row.system_id: Appearance.of_price(row) for row in rows})
+    own = {row.system_id: Appearance.of_price(row) for row in rows}
+    discounted = {row.system_id: own[row.system_id].at(row.price) for row in rows if row.pair and row.pair.discounted}
+    outdated = _find_outdated(file, own) | _find_outdated(file, discounted)
     return [row for row in rows if row.system_id not in outdated]
 
 
