@@ -34,15 +34,27 @@ _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.
 _RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
 
 
+class UnclearDiscountError(Exception):
+    """The shop's own price is no longer displayed, and we cannot tell the new one from a saving."""
+
+
 def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
-    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`."""
+    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`.
+
+    Raises UnclearDiscountError.
+    """
+    own, regular = round_to_cent(own), round_to_cent(regular)
     area = _read_without_suffix(price_html)
-    if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
+    if {own, regular}.isdisjoint(list_struck(area)):
         return None
-    price = find_only_price(currency, price_html)
-    if price and own / MAX_REDUCTION < price < round_to_cent(own):  # a lower one is rather for a bottle of a case
-        return price
-    return None
+    price = _find_unconditional_amount(currency, price_html)
+    if price is None or price >= own:
+        return None
+    if _comes_first(price, price_html):
+        return price if price > own / MAX_REDUCTION else None  # a lower one is rather for a bottle of a case
+    if own in (shown.amount for shown in area.amounts if shown.kind is not AmountKind.FORMER):
+        return None
+    raise UnclearDiscountError
 
 
 def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
@@ -91,11 +103,17 @@ def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:
 
 
 def find_only_price(currency: str, price_html: str) -> Decimal | None:
-    """Returns the current amount, if there is only one, and a single bottle costs that without a condition."""
+    """Returns the current amount, if a single bottle surely costs that."""
+    price = _find_unconditional_amount(currency, price_html)
+    return price if price and _comes_first(price, price_html) else None
+
+
+def _find_unconditional_amount(currency: str, price_html: str) -> Decimal | None:
+    """Returns the amount that looks like a price, if there is only one, and it is for one bottle and for everybody."""
     area = _read_without_suffix(price_html)
     amounts = {shown.amount for shown in area.amounts if shown.kind is AmountKind.PRICE}
     prices = list_prices(area, currency)
-    if len(amounts) != 1 or not prices or not _comes_first(prices[0].amount, price_html):
+    if len(amounts) != 1 or not prices:
         return None
     for price in prices:
         is_labelled = _has_unknown_label(price) and not _has_only_two_amounts(price_html, currency)

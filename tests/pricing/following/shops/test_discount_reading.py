@@ -106,6 +106,18 @@ def test_any_other_display_leaves_the_price_of_a_list(price_html):
     assert (row.price, row.own_price) == ("40.00", "")
 
 
+@pytest.mark.parametrize(
+    "price_html",
+    [
+        "<del>40,00 £</del> <ins>28,00 £</ins> <span>Sconto 12,00 £ (30%)</span>",
+        "<del>£40.00</del> <span>-£6.00</span> <span>£34.00</span>",
+        "£45.33 / l<br><del>£40.00</del> <span>£34.00</span>",
+    ],
+)
+def test_a_struck_price_goes_if_we_cannot_tell_the_new_one_from_a_saving(price_html):
+    assert listed(price_html).price == ""
+
+
 @pytest.mark.parametrize("layout", ["{struck} {prices}", "{prices} {struck}"])
 def test_a_saving_behind_the_price_is_no_discount(layout):
     prices = "<ins>40,00 £</ins> <span>Sconto 16,00 £ (29%)</span>"

@@ -1,7 +1,11 @@
 """While a followed WooCommerce shop does not answer, we offer no price that its webhooks have disproved."""
 
+import copy
+import re
 from datetime import timedelta
 from decimal import Decimal
+from functools import partial
+from random import Random
 from unittest.mock import Mock
 
 import pytest
@@ -45,10 +49,10 @@ def pass_half_an_hour(shop):
         shop.pass_minutes(10)
 
 
-def watch(shop, **request):
+def watch(shop, person="bob", **request):
     wine = Listing.objects.get(system_id="woocommerce/11").wine
     request = AlertRequest(currency="USD", **request)
-    create_alert(user=cast.person("bob"), wine=wine, alert_request=request, now=timezone.now())
+    create_alert(user=cast.person(person), wine=wine, alert_request=request, now=timezone.now())
     shop.settle()
 
 
@@ -161,3 +165,74 @@ def test_a_cached_list_does_not_give_a_restored_wine_its_price_from_before_a_ris
         shop.report_restoring(wine)
         shop.check()
         assert BOTTLE not in shop.offers()
+
+
+def test_a_cached_list_does_not_bring_back_a_discount_that_has_ended(site):
+    shop = followed(site, wine := simple(11, 1, 50))
+    shop.discount = 20
+    shop.check()
+    cached = copy.deepcopy(site.answers)
+    site.in_front = lambda path: cached.get(re.sub(r"&_=\d+", "", path)) or site.answer(path)
+    shop.discount = 0
+    shop.report_product(wine)
+    shop.settle()
+    watch(shop, kind="any")
+    for _ in range(2):
+        shop.check()
+        assert (shop.offers()[BOTTLE], mail.outbox) == (40, [])
+
+
+def test_a_price_that_may_be_a_saving_ends_the_offer_without_selling_it_out(site, monkeypatch):
+    shop = followed(site, wine := simple(11, 1, 50))
+    watch(shop, kind="back")
+    for read in (shop.check, partial(reprice, shop, wine, 40)):
+        with monkeypatch.context() as patch:
+            patch.setattr(shop, "price_html", lambda *_: "<del>$40.00</del> <b>-$6.00</b> <b>$34.00</b>")
+            read()
+            assert BOTTLE not in shop.offers()
+        shop.check()
+        assert (shop.offers()[BOTTLE], mail.outbox) == (40, [])
+
+
+@pytest.mark.parametrize(("price", "is_emailed"), [(25, True), (50, False)])
+def test_another_product_of_the_same_wine_counts_again_when_the_shop_has_answered(site, price, is_emailed):
+    shop = followed(site, wine := simple(11, 1, 40))
+    shop.products.append(twin := simple(12, 1, 50))
+    shop.check()
+    watch(shop, target=Decimal(28))
+    with shop.failing_list(403):
+        reprice(shop, wine, 60)
+    reprice(shop, twin, price)
+    shop.pass_minutes(5)
+    assert (shop.offers()[BOTTLE], bool(mail.outbox)) == (price, is_emailed)
+
+
+@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(3, 25))])
+def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
+    chance = Random(seed)
+    shop = followed(site, wine := simple(11, 1, 40))
+    twins = [simple(12, 1, chance.choice((30, 50))), simple(13, 1, 60)]
+    shop.products += twins
+    shop.check()
+    watch(shop, kind="any")
+    watch(shop, kind="back", person="alice")
+
+    def refuse_products(path):
+        return Answer(status=403) if "include=" in path else site.answer(path)
+
+    for _ in range(3):
+        site.in_front = refuse_products
+        with chance.choice((shop.cached_list, shop.failing_list))():
+            for product in chance.sample([wine, *twins], 2):
+                if product is not wine and chance.random() < 0.4:
+                    product.variants[0].stock = 0
+                reprice(shop, product, product.variants[0].regular + chance.choice((0, 5, 5, 25)))
+                shop.check()
+                assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
+        if chance.random() < 0.5:
+            site.in_front = site.answer
+            shop.report_product(chance.choice(twins))
+            shop.settle()
+        shop.pass_minutes(20)
+        shop.check()
+        assert (shop.offers(), mail.outbox) == (shop.best_prices(), [])
