@@ -37,6 +37,10 @@ class Appearance(NamedTuple):
         return cls._of_details(state.listing_details(listing), price, is_entered=waiting_price is not None)
 
     @classmethod
+    def of_discount(cls, listed: ListingDetails, discounted: Decimal | None) -> Appearance:
+        return cls._of_details(listed, discounted, is_entered=False)
+
+    @classmethod
     def _of_details(cls, listed: ListingDetails, price: Decimal | None, *, is_entered: bool) -> Appearance:
         year = listed.vintage.year if listed.vintage else None
         return cls(listed.name, year, price, is_entered)
@@ -48,10 +52,6 @@ class Appearance(NamedTuple):
 
     def as_json(self) -> dict[str, Any]:
         return self._asdict() | {"price": str(self.price or "")}
-
-    def at(self, price: Decimal | None) -> Appearance:
-        """Returns the same wine at another price, if it is on sale."""
-        return self._replace(price=price) if self.price else self
 
     def may_appear_as(self, other: Appearance) -> bool:
         """Returns whether both are the same, or `other` may be this entered price as visitors see it."""

@@ -280,7 +280,7 @@ def _find_ended_discounts(rows: Sequence[ListedPrice], listings: Mapping[str, Li
     for row in rows:
         listing = listings.get(row.system_id)
         if listing and listing.discounted_price not in (None, row.price):
-            ended[row.system_id] = Appearance.of_listing(listing).at(listing.discounted_price)
+            ended[row.system_id] = Appearance.of_discount(state.listing_details(listing), listing.discounted_price)
     return ended
 
 
@@ -298,7 +298,8 @@ def drop_outdated(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[List
     if not file.is_shop_list:
         return list(rows)
     own = {row.system_id: Appearance.of_price(row) for row in rows}
-    discounted = {row.system_id: own[row.system_id].at(row.price) for row in rows if row.pair and row.pair.discounted}
+    with_discount = [row for row in rows if row.pair and row.pair.discounted]
+    discounted = {row.system_id: Appearance.of_discount(row.listed, row.price) for row in with_discount}
     outdated = _find_outdated(file, own) | _find_outdated(file, discounted)
     return [row for row in rows if row.system_id not in outdated]
 

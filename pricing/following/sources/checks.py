@@ -209,9 +209,8 @@ def _file_settings(source: PriceSource, price_list: PriceList, charset: str) -> 
     if source.kind == Kind.SITEMAP:  # we write this list, and only drop rows whose offers have ended
         stored.delimiter, stored.chosen_columns, stored.smallest_share = ",", {}, 0
     snapshot = row_source.snapshot_settings(stored, charset=charset)
-    if source.kind in (Kind.SITEMAP, Kind.WOOCOMMERCE):
-        snapshot["lapses_unpriced"] = True
     if source.kind == Kind.SITEMAP:
+        snapshot["lapses_unpriced"] = True
         snapshot["has_unread_pages"] = price_list.has_unread_pages
         snapshot["first_readable"] = list(price_list.first_readable)
     stated = source.stated or {}

@@ -19,14 +19,7 @@ def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -
     prices = shown_prices.settle_file(merchant, current, listings).prices
 
     has_arrivals = not is_first_import(merchant, new_offers=1, now=now)  # each product had a webhook of its own
-    recording.record_prices(
-        merchant=merchant,
-        prices=prices,
-        has_arrivals=has_arrivals,
-        file=recording.FileContext(lapses_unpriced=True),
-        attributes={},
-        now=now,
-    )
+    recording.record_prices(merchant=merchant, prices=prices, has_arrivals=has_arrivals, attributes={}, now=now)
     _mark_as_listed(merchant, prices)
 
     list_waits.finish_request(merchant, answer.asked, rows=answer.prices, listings=listings, read_at=answer.read_at)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import operator
 import re
 from decimal import Decimal
+from itertools import pairwise
 
 from pricing.following.product_pages.checks.members_and_codes import MAX_REDUCTION, has_condition
 from pricing.following.product_pages.checks.reductions import PERCENTAGE
@@ -34,27 +35,15 @@ _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.
 _RECOMMENDED = re.compile(r"\b(?:rrp|m?srp|uvp|pvp|recommended|conseillé|adviesprijs|listino)\b", re.IGNORECASE)
 
 
-class UnclearDiscountError(Exception):
-    """The shop's own price is no longer displayed, and we cannot tell the new one from a saving."""
-
-
 def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
-    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`.
-
-    Raises UnclearDiscountError.
-    """
-    own, regular = round_to_cent(own), round_to_cent(regular)
+    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`."""
     area = _read_without_suffix(price_html)
-    if {own, regular}.isdisjoint(list_struck(area)):
+    if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
         return None
-    price = _find_unconditional_amount(currency, price_html)
-    if price is None or price >= own:
-        return None
-    if _comes_first(price, price_html):
-        return price if price > own / MAX_REDUCTION else None  # a lower one is rather for a bottle of a case
-    if own in (shown.amount for shown in area.amounts if shown.kind is not AmountKind.FORMER):
-        return None
-    raise UnclearDiscountError
+    price = find_only_price(currency, price_html)
+    if price and own / MAX_REDUCTION < price < round_to_cent(own):  # a lower one is rather for a bottle of a case
+        return price
+    return None
 
 
 def find_struck_price(entered: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
@@ -103,17 +92,13 @@ def _choose_tax_factor(readings: list[tuple[Decimal, Decimal]]) -> Decimal:
 
 
 def find_only_price(currency: str, price_html: str) -> Decimal | None:
-    """Returns the current amount, if a single bottle surely costs that."""
-    price = _find_unconditional_amount(currency, price_html)
-    return price if price and _comes_first(price, price_html) else None
-
-
-def _find_unconditional_amount(currency: str, price_html: str) -> Decimal | None:
-    """Returns the amount that looks like a price, if there is only one, and it is for one bottle and for everybody."""
+    """Returns the current amount, if there is only one, and a single bottle costs that without a condition."""
     area = _read_without_suffix(price_html)
     amounts = {shown.amount for shown in area.amounts if shown.kind is AmountKind.PRICE}
     prices = list_prices(area, currency)
     if len(amounts) != 1 or not prices:
+        return None
+    if not (_comes_first(prices[0].amount, price_html) or _stands_bare(prices[0].amount, area, currency)):
         return None
     for price in prices:
         is_labelled = _has_unknown_label(price) and not _has_only_two_amounts(price_html, currency)
@@ -126,6 +111,16 @@ def _comes_first(amount: Decimal, price_html: str) -> bool:
     """Returns whether an amount is the first of all, or is marked as the new price. A later one may be a saving."""
     _, mark, rest = price_html.partition("<ins")
     return any(_find_first_amount(part) == amount for part in (price_html, mark + rest))
+
+
+def _stands_bare(amount: Decimal, area: ProductArea, currency: str) -> bool:
+    """Returns whether only currency signs are between an amount and the number before it. A saving has more."""
+    text = _join_lines(area)
+    for before, number in pairwise(NUMBER.finditer(text)):
+        if amount_of(number) == amount:
+            between = text[before.end() : number.start()]
+            return all(currency in currencies_of(sign) for sign in between.split())
+    return False
 
 
 def _find_first_amount(price_html: str) -> Decimal | None:
@@ -160,8 +155,7 @@ def _has_only_two_amounts(price_html: str, currency: str) -> bool:
 
     The reader of pages takes a sign such as the rand's “R” for a word, and then misses the conditions of its amounts.
     """
-    text = "\n".join(line.text for line in read_area(price_html).lines.values())
-    words, number_count = NUMBER.subn(" ", text)
+    words, number_count = NUMBER.subn(" ", _join_lines(read_area(price_html)))
     has_only_signs = all(word.isalpha() and currency in currencies_of(word) for word in words.split())
     return has_only_signs and number_count == 2 and "<ins" in price_html
 
@@ -172,6 +166,10 @@ def _is_for_several(price: ShownPrice) -> bool:
     except UnclearSizeError:
         return True
     return packing is not None and packing.pack > 1
+
+
+def _join_lines(area: ProductArea) -> str:
+    return "\n".join(line.text for line in area.lines.values())
 
 
 def _read_without_suffix(price_html: str) -> ProductArea:

@@ -62,6 +62,8 @@ def listed(price_html, *, regular="4000", **fields):
         ("<span>-£6.00</span> " + rule("£40.00", "34.00"), "4000"),
         ("<del>£40.00</del> <span>-£6.00</span> <ins>£34.00</ins>", "4000"),
         ("£45.33 / l<br>" + rule("£40.00", "34.00"), "4000"),
+        ("<del>£40.00</del> <span>-£6.00</span> <span>£34.00</span>", "4000"),
+        ("<p>Lowest price in the last 30 days: £38.00</p><del>£40.00</del> <b>£34.00</b>", "4000"),
         (rule("£40.00", "34.00") + " (£45.33 / l)", "4000"),
         (rule("£40.00", "34.00") + suffix("free delivery from 6 bottles"), "4000"),
     ],
@@ -91,6 +93,8 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
         "<del>£40.00</del> od <ins>£34.00</ins>",
         "<del>£40.00</del> Wholesale Price: <ins>£34.00</ins>",
         "<del>£40.00</del> 6+ <ins>£34.00</ins>",
+        "<del>40,00 £</del> <ins>28,00 £</ins> <span>Sconto 12,00 £ (30%)</span>",
+        "28,00 £ <del>40,00 £</del> Sconto 12,00 £",
         "<ins>28,00 £ Sconto 30%</ins> <del>40,00 £</del> <span>-12,00 £</span>",
         rule("£40.00", "34.00") + " when you buy 6",
         rule("£40.00", "34.00") + " each in a case of 6",
@@ -104,18 +108,6 @@ def test_one_lower_amount_replaces_the_struck_price_of_a_list(price_html, regula
 def test_any_other_display_leaves_the_price_of_a_list(price_html):
     row = listed(price_html, regular="5000")
     assert (row.price, row.own_price) == ("40.00", "")
-
-
-@pytest.mark.parametrize(
-    "price_html",
-    [
-        "<del>40,00 £</del> <ins>28,00 £</ins> <span>Sconto 12,00 £ (30%)</span>",
-        "<del>£40.00</del> <span>-£6.00</span> <span>£34.00</span>",
-        "£45.33 / l<br><del>£40.00</del> <span>£34.00</span>",
-    ],
-)
-def test_a_struck_price_goes_if_we_cannot_tell_the_new_one_from_a_saving(price_html):
-    assert listed(price_html).price == ""
 
 
 @pytest.mark.parametrize("layout", ["{struck} {prices}", "{prices} {struck}"])

@@ -4,7 +4,6 @@ import copy
 import re
 from datetime import timedelta
 from decimal import Decimal
-from functools import partial
 from random import Random
 from unittest.mock import Mock
 
@@ -167,29 +166,19 @@ def test_a_cached_list_does_not_give_a_restored_wine_its_price_from_before_a_ris
         assert BOTTLE not in shop.offers()
 
 
-def test_a_cached_list_does_not_bring_back_a_discount_that_has_ended(site):
+@pytest.mark.parametrize("stock_meanwhile", [3, 0])
+def test_a_cached_list_does_not_bring_back_a_discount_that_has_ended(site, stock_meanwhile):
     shop = followed(site, wine := simple(11, 1, 50))
     shop.discount = 20
     shop.check()
     cached = copy.deepcopy(site.answers)
     site.in_front = lambda path: cached.get(re.sub(r"&_=\d+", "", path)) or site.answer(path)
-    shop.discount = 0
-    shop.report_product(wine)
-    shop.settle()
+    for discount, stock in ((20, stock_meanwhile), (0, 3)):
+        shop.discount, wine.variants[0].stock = discount, stock
+        shop.report_product(wine)
+        shop.settle()
     watch(shop, kind="any")
     for _ in range(2):
-        shop.check()
-        assert (shop.offers()[BOTTLE], mail.outbox) == (40, [])
-
-
-def test_a_price_that_may_be_a_saving_ends_the_offer_without_selling_it_out(site, monkeypatch):
-    shop = followed(site, wine := simple(11, 1, 50))
-    watch(shop, kind="back")
-    for read in (shop.check, partial(reprice, shop, wine, 40)):
-        with monkeypatch.context() as patch:
-            patch.setattr(shop, "price_html", lambda *_: "<del>$40.00</del> <b>-$6.00</b> <b>$34.00</b>")
-            read()
-            assert BOTTLE not in shop.offers()
         shop.check()
         assert (shop.offers()[BOTTLE], mail.outbox) == (40, [])
 
