@@ -32,7 +32,8 @@ An export…
 A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
 leaving the product out. Waits compare the shop's own prices, before a plugin's discount, but also remember a discount
 that an answer has ended. If a waiting price comes with another wine's name, the old offer ends. If it is higher or has
-new details, that offer lapses once the shop fails to answer (held_prices.py).
+new details, that offer lapses once the shop fails to answer (held_prices.py). The wait then outlasts the 30 minutes if
+its price cannot be judged.
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -45,7 +46,7 @@ from decimal import Decimal
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
-from pricing.listings import early_readings, product_requests, shop_products, shown_price_rules, state
+from pricing.listings import early_readings, product_requests, shop_products, shown_price_rules, state, wine_offers
 from pricing.listings.appearances import NOT_ON_SALE, Appearance
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
@@ -359,8 +360,15 @@ def select_hopeless(now: datetime) -> QuerySet[ListWait]:
 
 
 def give_up(merchant: Merchant, system_ids: Collection[str]) -> None:
-    """Ends hopeless waits. After the last urgent one, the next doubt tries the list at once."""
-    _select(merchant, system_ids).delete()
+    """Ends hopeless waits. After the last urgent one, the next doubt tries the list at once.
+
+    While we follow the shop, a wait stays until the next list if its offer has lapsed for it, but we stop asking.
+    """
+    hopeless = _select(merchant, system_ids)
+    if early_readings.has_list(merchant):
+        hopeless.filter(is_urgent=True).update(is_urgent=False)
+        hopeless = hopeless.exclude(system_id__in=wine_offers.select_awaited(merchant).values("system_id"))
+    hopeless.delete()
     if not ListWait.objects.filter(merchant=merchant, is_urgent=True).exists():
         early_readings.stop_asking(merchant)
 

@@ -314,7 +314,7 @@ def _check_price(
     listing = locked.listing
     kept_reason = find_kept_reason(listing, new)
     if kept_reason is None and (listing.wine_id, listing.terms) in waiting_offers:
-        kept_reason = KeptReason.TAX_UNCLEAR
+        kept_reason = KeptReason.TAX_UNCLEAR  # visitors may pay less for the product that waits
     digests = batch.file.digests.get(new.source_id)
     is_current = listing.occurred_at == new.occurred_at
     may_be_arrival = batch.has_arrivals and new.source_id not in batch.file.no_arrivals

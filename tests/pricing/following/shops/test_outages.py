@@ -15,7 +15,7 @@ from alerts.services import AlertRequest, create_alert
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.woocommerce import single_products
 from pricing.listings import early_readings
-from pricing.models import CatalogueSettings, Listing, PriceSource
+from pricing.models import CatalogueSettings, Listing, ListWait, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
@@ -196,6 +196,20 @@ def test_another_product_of_the_same_wine_counts_again_when_the_shop_has_answere
     assert (shop.offers()[BOTTLE], bool(mail.outbox)) == (price, is_emailed)
 
 
+def test_a_wine_does_not_sell_out_while_we_cannot_tell_the_raised_price_of_one_of_its_products(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 30), twin := simple(12, 1, 50), simple(90, 9, 50)])
+    shop.follow()
+    watch(shop, kind="back")
+    with shop.failing_list(403):
+        reprice(shop, wine, 35)
+        pass_half_an_hour(shop)
+        twin.variants[0].stock = 0
+        shop.report_product(twin)
+        shop.settle()
+    shop.check()
+    assert (shop.offers()[BOTTLE], mail.outbox, ListWait.objects.count()) == (35, [], 0)
+
+
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(3, 25))])
 def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
     chance = Random(seed)
@@ -211,12 +225,15 @@ def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
 
     for _ in range(3):
         site.in_front = refuse_products
-        with chance.choice((shop.cached_list, shop.failing_list))():
+        outage = chance.choice((shop.cached_list, shop.failing_list))
+        with outage():
             for product in chance.sample([wine, *twins], 2):
                 if product is not wine and chance.random() < 0.4:
                     product.variants[0].stock = 0
                 reprice(shop, product, product.variants[0].regular + chance.choice((0, 5, 5, 25)))
                 shop.check()
+                if outage == shop.failing_list and chance.random() < 0.5:
+                    pass_half_an_hour(shop)
                 assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
         if chance.random() < 0.5:
             site.in_front = site.answer
