@@ -9,12 +9,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from django.db.models import F
+from django.db.models import Exists, F, OuterRef
 
 from pricing.listings import list_waits, removal, shown_price_rules, state
 from pricing.listings.appearances import Appearance
 from pricing.models import AnyOffer, Listing, ListWait, Merchant
 from pricing.names.listed import ListedPrice, PricePair
+from pricing.price_rules import WineTerms
 
 OUTDATED_REASON = "changed by a webhook, but the shop does not answer"
 
@@ -51,13 +52,34 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
 
 
 def lapse_outdated(merchant: Merchant, *, now: datetime) -> None:
-    """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits."""
+    """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits.
+
+    An offer that is another product's stays for CACHE_TIME. It is still true, and until then no answer with the old
+    price could bring it back.
+    """
     waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
     offered = state.locking_rows().filter(merchant=merchant, price__isnull=False)
     listings = list(offered.filter(system_id__in=waits.values("system_id")))
     by_system_id = {wait.system_id: wait for wait in waits}
     outdated = [each for each in listings if _is_outdated(each, by_system_id.get(each.system_id))]
-    removal.lapse(merchant, outdated, reason=OUTDATED_REASON, now=now)
+    of_others = _find_offers_of_others(merchant, outdated)
+
+    def is_spared(listing: Listing) -> bool:
+        is_recent = now < by_system_id[listing.system_id].began_at + list_waits.CACHE_TIME
+        return is_recent and (listing.wine_id, listing.terms) in of_others
+
+    removal.lapse(merchant, [each for each in outdated if not is_spared(each)], reason=OUTDATED_REASON, now=now)
+
+
+def _find_offers_of_others(merchant: Merchant, outdated: Sequence[Listing]) -> set[WineTerms]:
+    """Returns the offers of the listings' wines that link to another product of the shop."""
+    products = Listing.objects.filter(merchant=merchant, price__isnull=False).exclude(system_id="")
+    others = products.filter(wine__in=[each.wine_id for each in outdated])
+    others = others.exclude(url__in=[each.url for each in outdated])
+    offer = AnyOffer.objects.filter(
+        merchant=merchant, wine=OuterRef("wine"), terms=OuterRef("terms"), url=OuterRef("url"), withdrawn_at=None
+    )
+    return set(others.filter(Exists(offer)).values_list("wine_id", "terms"))
 
 
 def _is_outdated(listing: Listing, wait: ListWait | None) -> bool:

@@ -196,6 +196,20 @@ def test_another_product_of_the_same_wine_counts_again_when_the_shop_has_answere
     assert (shop.offers()[BOTTLE], bool(mail.outbox)) == (price, is_emailed)
 
 
+def test_the_rise_of_a_dearer_product_leaves_the_offer_for_a_quarter_of_an_hour(site):
+    shop = followed(site, simple(11, 1, 40))
+    shop.products.append(twin := simple(12, 1, 50))
+    shop.check()
+    with shop.failing_list(403):
+        reprice(shop, twin, 55)
+        shop.pass_minutes(10)
+        assert shop.offers()[BOTTLE] == 30
+        shop.pass_minutes(10)
+        assert BOTTLE not in shop.offers()
+    shop.check()
+    assert shop.offers()[BOTTLE] == 30
+
+
 def test_a_wine_does_not_sell_out_while_we_cannot_tell_the_raised_price_of_one_of_its_products(site):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 30), twin := simple(12, 1, 50), simple(90, 9, 50)])
     shop.follow()
