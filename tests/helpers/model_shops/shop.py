@@ -2,13 +2,17 @@
 
 import csv
 import io
+import time
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
+from types import SimpleNamespace
+from unittest.mock import patch
 
-from django.db.models import F
+from django.db.models import DateTimeField, F
+from django.test import override_settings
 from django.utils import timezone
 
 from alerts.services import AlertRequest, create_alert
@@ -16,13 +20,18 @@ from jobs.models import Delivery
 from jobs.testing import run_job, run_pending
 from pricing.catalogues import files
 from pricing.feeds import credentials
+from pricing.fetching import hosts
 from pricing.following.sources import services
 from pricing.models import AnyOffer, CatalogueFile, FetchHost, ListWait, Merchant, PriceSource
 from tests.helpers import cast
 from tests.helpers.feeds import shops
 from tests.helpers.model_shops.products import Product, ShopWine, Variant
+from tests.helpers.pictures.shop import Answer
+from winecellar import default_settings
 
-AGED_TIMES = ("due_at", "products_due_at", "products_paced_until", "unused_webhook_at", "unused_webhook_asked_at")
+AGED_TIMES = ("due_at", "products_due_at", "products_paced_until")
+AGED_TIMES += ("unused_webhook_at", "unused_webhook_asked_at")
+HOST_TIMES = [field.name for field in FetchHost._meta.fields if isinstance(field, DateTimeField)]
 
 
 class ModelShop:
@@ -35,6 +44,7 @@ class ModelShop:
     def __init__(self, site, products: list[Product]) -> None:
         self.site, self.products = site, products
         self._is_list_frozen = False
+        self._keeps_pauses = False
         self._unsent: list[tuple[str, dict, dict]] | None = None
         self.merchant = Merchant.objects.create(
             pk="mch_shop", name="Harbour Wines", currency="USD", default_size_ml=750, website=site.url("")
@@ -106,20 +116,24 @@ class ModelShop:
         """Lets the workers finish, with the shop's list as it is now."""
         if not self._is_list_frozen:
             self.publish_list()
-        self.free_host()
+        if not self._keeps_pauses:
+            self.free_host()
         run_pending(*subscriptions)
 
     def free_host(self) -> None:
         FetchHost.objects.update(free_at=F("free_at") - timedelta(days=1))
 
-    def pass_minutes(self, minutes: int) -> None:
+    def pass_minutes(self, minutes: int, *, runs_job: bool = True) -> None:
         """Ages the waits, the unused webhooks and the next checks, and runs the job that looks after them."""
         passed = timedelta(minutes=minutes)
         ListWait.objects.update(began_at=F("began_at") - passed, asked_at=F("asked_at") - passed)
-        Delivery.objects.filter(subscription__name="product-checking").update(visible_at=F("visible_at") - passed)
+        checks = Delivery.objects.filter(subscription__name__in=("product-checking", "source-checking"))
+        checks.update(visible_at=F("visible_at") - passed)
+        age_host(passed)
         for column in AGED_TIMES:
             PriceSource.objects.update(**{column: F(column) - passed})
-        run_job("due-sources")
+        if runs_job:
+            run_job("due-sources")
         self.settle()
 
     @contextmanager
@@ -136,6 +150,24 @@ class ModelShop:
             for answer in self.site.answers.values():
                 answer.status = status
             yield
+
+    @contextmanager
+    def usual_pauses(self) -> Iterator[None]:
+        """We pause between requests as a site does by default. Only `pass_minutes` ends a pause of some length."""
+        pauses = override_settings(FETCH_PAUSE=default_settings.FETCH_PAUSE)
+        clock = SimpleNamespace(monotonic=time.monotonic, sleep=lambda _: age_host(default_settings.FETCH_PAUSE))
+        self._keeps_pauses = True
+        with pauses, patch.object(hosts, "time", clock):
+            yield
+        self._keeps_pauses = False
+
+    @contextmanager
+    def outage(self, answer: Answer) -> Iterator[None]:
+        """The shop's public side gives this answer to everything, while it goes on selling and sending webhooks."""
+        usual = self.site.in_front
+        self.site.in_front = lambda _: answer
+        yield
+        self.site.in_front = usual
 
     @contextmanager
     def late_webhooks(self) -> Iterator[None]:
@@ -176,6 +208,10 @@ class ModelShop:
 
     def report_creation(self, product: Product) -> None:
         self.report_product(product)
+
+
+def age_host(passed: timedelta) -> None:
+    FetchHost.objects.update(**{column: F(column) - passed for column in HOST_TIMES if column != "robots_at"})
 
 
 def bottle_of(wine) -> ShopWine:

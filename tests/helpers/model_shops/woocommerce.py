@@ -270,6 +270,7 @@ class WooCommerceShop(ModelShop):
             "regular_price": str(variant.regular if viewer.is_in_club else viewer.price(variant.regular)),
             "price_html": self.price_html(variant, viewer),
             "tax_status": "taxable",
+            "variations": [],
             "manage_stock": "parent" if variant.stock is None else True,
             "stock_quantity": product.stock_of(variant),
             "stock_status": "instock" if product.stock_of(variant) else "outofstock",

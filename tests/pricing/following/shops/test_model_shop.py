@@ -14,15 +14,17 @@ from jobs.testing import published
 from pricing.events import PRICE_CHANGED
 from pricing.models import AnyOffer, Arrival, CatalogueSettings, Listing, Wine
 from tests.helpers import cast
-from tests.helpers.model_shops.products import simple, with_sizes
+from tests.helpers.model_shops.products import Variant, simple, with_sizes
 from tests.helpers.model_shops.shop import bottle_of, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import OWN_PRICES, Viewer, WooCommerceShop
+from tests.helpers.pictures.shop import Answer
 
 pytestmark = pytest.mark.django_db(transaction=True)
 STEPS = 30
 DISCOUNTS = (10, 15, 20, 30)  # 10% off a price with 20% VAT looks like 8% VAT, and 20% off like a price without 25%
 FOREIGN_VAT = (0, 19, 25)
+OUTAGE_STATUSES = (403, 429, 502)
 
 
 class SetUp(NamedTuple):
@@ -89,6 +91,7 @@ class RandomMerchant:
             actions += [self.check]
         if self.is_followed and self.shop.system == "woocommerce":
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
+            actions += [self.remove_variation, self.make_simple] if product.has_sizes else []
         if self.is_followed and self.set_up.has_plugin:
             actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
         if self.set_up.has_own_prices:
@@ -108,10 +111,19 @@ class RandomMerchant:
                 self.cached,
                 self.late_and_cached,
             ]
+        if len(ways) > 1 and self.shop.system == "woocommerce":
+            ways += [self.in_outage]
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
+        self._await_false_rise()
         return f"{action.__name__} {variant.id} {way.__name__} {account}"
+
+    def _await_false_rise(self):
+        """Cron's price looks like a rise. If the shop ignores `include`, that hides the offer for 15 minutes."""
+        if self.set_up.ignores_include and self.shop.visitors_factor != 1 and not self.is_unreported:
+            assert self.shop.offers().items() <= self.shop.best_prices().items()
+            self.shop.pass_minutes(15)
 
     def _sign_in(self, action):
         """Chooses for whom the action's webhooks are written."""
@@ -153,6 +165,20 @@ class RandomMerchant:
             change()
             self.shop.settle()
         self.shop.pass_minutes(5)
+
+    def in_outage(self, change):
+        """The shop fails for 40 minutes, in which somebody buys the first wine again and again."""
+        shop = self.shop
+        with shop.usual_pauses():
+            with shop.outage(Answer(status=self.random.choice(OUTAGE_STATUSES))):
+                change()
+                shop.settle()
+                for _ in range(4):
+                    shop.pass_minutes(5)
+                    shop.report_variant(shop.products[0], shop.products[0].variants[0])
+                    shop.pass_minutes(5)
+            for _ in range(4 if self.set_up.ignores_include else 2):
+                shop.pass_minutes(5)
 
     def cached(self, change):
         with self.shop.cached_list():
@@ -198,6 +224,20 @@ class RandomMerchant:
         self.shop.report_deletion(product)
         self.shop.settle()
         self.shop.report_creation(self._add_like(product))
+
+    def remove_variation(self, product, variant):
+        """WooCommerce sends no webhook for the variation. The last one is added again, with another ID and price."""
+        product.variants.remove(variant)
+        if not product.variants:
+            self.next_id += 11
+            product.variants.append(new := Variant(self.next_id, variant.regular + 4, variant.stock, variant.size))
+            self.shop.report_variant(product, new)
+        self.shop.report_product(product)
+
+    def make_simple(self, product, _):
+        product.variants = [Variant(product.id, Decimal(self.random.randint(20, 45)))]
+        product.shared_stock = None
+        self.shop.report_product(product)
 
     def rename(self, product, _):
         """Gives it a vintage that the shop has never had."""
@@ -297,6 +337,9 @@ def open_shop(site, set_up, seed):
         shop.settle()
     if set_up.has_own_prices:
         raise_all_prices(shop)
+    if set_up.is_followed and set_up.system is WooCommerceShop:  # these have sent no webhook, whatever the others have
+        shop.products += [with_sizes(40, 5, 28, 60), with_sizes(50, 6, 33, 70)]
+        shop.check()
     assert shop.offers() == shop.best_prices()
     CatalogueSettings.objects.update_or_create(merchant=shop.merchant, defaults={"smallest_share": 1})
     for wine in Wine.objects.all():
