@@ -84,6 +84,7 @@ class PriceList:
     interruption: FetchError | None = None
     has_unread_pages: bool = False  # so that the wines on them are no arrivals
     first_readable: Sequence[str] = ()  # IDs of rows that were on sale before we could read them: no arrivals either
+    variations: Mapping[str, Sequence[str]] = field(default_factory=dict)  # by their product; all are system IDs
 
 
 class ListPage(NamedTuple):

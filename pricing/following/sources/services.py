@@ -28,7 +28,7 @@ from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
 from pricing.following.sources.retries import retry_delay
 from pricing.listings import early_readings
-from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource
+from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource, VariableProduct
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http
 
@@ -236,11 +236,13 @@ def discard(*, source: PriceSource) -> None:
         source.delete()
         if merchant is None or merchant.created_at < source.created_at:
             return
-        references = [each.field for each in Merchant._meta.related_objects if each.name != "catalogue_settings"]
+        of_preview = (CatalogueSettings, VariableProduct)
+        references = [each.field for each in Merchant._meta.related_objects if each.related_model not in of_preview]
         constraints = [field for field in references if getattr(field, "db_constraint", True)]
         if not any(field.model._base_manager.filter(**{field.name: merchant}).exists() for field in constraints):
             # Not merchant.delete(), which also deletes from the tables of keys. Workers have no right to that.
-            CatalogueSettings.objects.filter(merchant=merchant).delete()
+            for model in of_preview:
+                model.objects.filter(merchant=merchant).delete()
             execute("DELETE FROM pricing_merchant WHERE id = %s", [merchant.pk])
 
 

@@ -1,0 +1,90 @@
+"""A product's webhook ends the offers of its removed variations, although only the list has named them."""
+
+from decimal import Decimal
+
+import pytest
+
+from pricing.following.sources import services
+from pricing.models import Merchant, VariableProduct
+from tests.helpers.model_shops.products import BOTTLE, HALF, Variant, simple, with_sizes
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+
+
+@pytest.fixture
+def shop(site):
+    shop = WooCommerceShop(site, [with_sizes(20, 1, 63, 141), simple(90, 9, 50)])
+    shop.follow()
+    return shop
+
+
+def make_simple(shop, product):
+    product.variants = [Variant(product.id, Decimal(72))]
+
+
+def add_the_bottle_again(shop, product):
+    product.variants[0] = Variant(42, Decimal(81), size=BOTTLE)
+    shop.report_variant(product, product.variants[0])
+
+
+def remove_the_last(shop, product):
+    product.variants.pop()
+
+
+def remove_the_last_and_raise_the_first(shop, product):
+    product.variants.pop()
+    product.variants[0].regular += 10
+    shop.report_variant(product, product.variants[0])
+
+
+def save_product(shop, change):
+    """Changes the first product, and checks the offers that follow without a reading of the whole list."""
+    shop.site.requests.clear()
+    change(shop, shop.products[0])
+    shop.report_product(shop.products[0])
+    shop.settle()
+    assert shop.offers() == shop.best_prices()
+    assert all("include=" in path for path in shop.site.paths)
+
+
+@pytest.mark.parametrize(
+    "change", [make_simple, add_the_bottle_again, remove_the_last, remove_the_last_and_raise_the_first]
+)
+def test_the_first_change_of_a_product_removes_a_variation(shop, change):
+    save_product(shop, change)
+
+
+def test_a_variation_that_only_a_later_list_has_brought_is_removed_too(shop):
+    shop.report_product(product := shop.products[0])
+    product.variants.append(Variant(23, Decimal(35), size=HALF))
+    shop.check()
+    save_product(shop, remove_the_last)
+
+
+@pytest.mark.parametrize("stored", [None, {"woocommerce/21": None}])
+def test_an_unchanged_list_completes_what_an_earlier_release_has_stored(shop, stored):
+    if stored:
+        VariableProduct.objects.update(variations=stored)
+    else:
+        VariableProduct.objects.all().delete()
+    shop.check()
+    save_product(shop, remove_the_last)
+
+
+def test_a_list_keeps_the_prices_that_are_stored_with_a_product(shop):
+    VariableProduct.objects.update(variations={"woocommerce/21": "63.00"}, is_sold=False)
+    shop.check()
+    stored = VariableProduct.objects.values_list("variations", "is_sold").get()
+    assert stored == ({"woocommerce/21": "63.00", "woocommerce/22": None}, False)
+
+
+def test_a_discarded_preview_leaves_neither_variations_nor_its_merchant(site):
+    shop = WooCommerceShop(site, [with_sizes(20, 1, 63, 141)])
+    Merchant.objects.update(website="")
+    source = services.read_for_preview(address=site.url("/"))
+    shop.settle()
+    source.refresh_from_db()
+    assert VariableProduct.objects.filter(merchant=source.merchant).exists()
+    services.discard(source=source)
+    assert (list(Merchant.objects.all()), VariableProduct.objects.count()) == ([shop.merchant], 0)
