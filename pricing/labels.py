@@ -172,6 +172,7 @@ KEPT_REASONS = {
     "gone": "The price was not published, because the merchant no longer sells this product.",
     "retired": "The price was not published, because we no longer list this wine.",
     "tax unclear": "The price was not published, because the shop’s visitors may see another one.",
+    "asking the shop": "The price was not published. We are asking the shop which price its visitors see.",
 }
 HELD_RELEASED = "Released {price}."
 HELD_REJECTED = "Rejected {price}."
@@ -313,6 +314,7 @@ WINES_UNREAD = "We could not read {unread:,} of the {wines:,} wines of {shop}. T
 NO_USABLE_ROW = "None of its rows could be used. Its report says why."
 IMPORT_UNFINISHED = "Its import has not finished. See the dead letters."
 SOURCE_FAILING = "{address} has had no complete price list for {duration}. {reason}"
+SHOP_UNANSWERED = "{shop} has not answered us for {duration}, so its new prices are not published. {reason}"
 NOT_CHECKED = "The shop was not checked, or its list was not imported. See the dead letters."
 NO_PRODUCT = "We couldn’t find a product on this page. Paste the address of a single bottle’s page."
 NO_PRODUCT_NAME = "We couldn’t find a product’s name on this page, so we can’t tell what its prices are for."

@@ -33,8 +33,13 @@ RETURNING free_at, free_at = now() + %(limit)s AS is_ours, failures, is_shopify,
 RELEASE = """
 UPDATE pricing_fetchhost
 SET free_at = now() + %(pause)s, next_start_at = greatest(next_start_at, now() + %(pause)s), failures = %(failures)s,
-    refused_at = CASE WHEN %(refused)s THEN now() END
+    refused_at = CASE WHEN %(refused)s THEN now() END, urgent_free_at = now() + %(urgent_pause)s
 WHERE host = %(host)s AND free_at = %(free_at)s
+"""
+# Only a pause ends so late, so this takes no lease from a running request.
+SHORTEN_PAUSE = """
+UPDATE pricing_fetchhost SET free_at = urgent_free_at, next_start_at = urgent_free_at
+WHERE host = %(host)s AND urgent_free_at < free_at AND free_at > now() + 2 * %(limit)s
 """
 # Counts the request even if it is refused, which changes nothing. Returns the count and the rest of the day (UTC).
 SPEND = """
@@ -46,6 +51,7 @@ WHERE host = %s RETURNING requests, (day + 1)::timestamp - (now() AT TIME ZONE '
 PAUSE_AND_REQUEST = 1.5  # the gap between the start times of waiting requests, in pauses
 POLL_SECONDS = 0.05  # seconds between polls of a busy host
 NO_INTERVAL = timedelta(0)
+LONGEST_URGENT_PAUSE = timedelta(minutes=5)
 
 
 class HostBusyError(Exception):
@@ -71,9 +77,11 @@ class HostLease:
         `refused`: the host has asked us to come back later. Returns the pause.
         """
         failures = self.failures + 1 if failed or refused else 0
-        pause = max(pause_after(failures), timedelta(seconds=retry_after))
-        lease = {"host": self.host, "free_at": self.free_at}
-        execute(RELEASE, {**lease, "pause": pause, "failures": failures, "refused": refused})
+        asked_for = timedelta(seconds=retry_after)
+        pause = max(pause_after(failures), asked_for)
+        urgent_pause = max(min(pause, LONGEST_URGENT_PAUSE), asked_for)
+        lease = {"host": self.host, "free_at": self.free_at, "failures": failures, "refused": refused}
+        execute(RELEASE, {**lease, "pause": pause, "urgent_pause": urgent_pause})
         return pause
 
 
@@ -99,6 +107,11 @@ def lease_host(url: SplitResult, *, priority: bool = False) -> HostLease:
         if waited + wait > (settings.FETCH_MAX_WAIT if row.is_refusing else max_wait):
             raise HostBusyError(host, wait)
         time.sleep(POLL_SECONDS if priority else max(wait.total_seconds(), POLL_SECONDS))
+
+
+def shorten_pause(url: SplitResult) -> None:
+    """Cuts the pause after the host's last failure to LONGEST_URGENT_PAUSE, unless it has asked for a longer one."""
+    execute(SHORTEN_PAUSE, {"host": host_key(url), "limit": settings.FETCH_TURN_LIMIT})
 
 
 def spend_budget(host: str) -> None:

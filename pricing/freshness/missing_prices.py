@@ -35,9 +35,11 @@ from pricing.feeds import arrivals
 from pricing.following.sources.retries import has_failed_too_long
 from pricing.freshness import lapses
 from pricing.freshness.unread_shops import find_unread_shops
+from pricing.listings.early_readings import select_shops_with_list
 from pricing.models import (
     CatalogueFile,
     CatalogueSettings,
+    ListWait,
     Merchant,
     PastedPage,
     PriceSource,
@@ -55,6 +57,7 @@ SOURCE, LISTS, API, SILENT, UNREAD = "source", "lists", "api", "silent", "unread
 REGULAR_LISTS = 3  # on this many days, before we expect another
 # Fewer refusals, or those of a shorter time, may be one wrong price or a programmer's experiments.
 REFUSALS, REFUSED_FOR = 3, timedelta(hours=1)
+UNANSWERED_FOR = timedelta(hours=2)  # while a followed shop's products wait
 
 
 def find_missing_prices(now: datetime) -> list[Condition]:
@@ -65,7 +68,8 @@ def find_missing_prices(now: datetime) -> list[Condition]:
         *_find_overdue_lists(now, downtimes),
         *_find_warned_merchants(now),
     ]
-    failures = [*_find_refused_requests(now), *_find_failed_lists(now), *_find_failing_sources(now, downtimes)]
+    failures = [*_find_refused_requests(now), *_find_failed_lists(now)]
+    failures += [*_find_unanswered_shops(now, downtimes), *_find_failing_sources(now, downtimes)]
     by_subject = {condition.subject: condition for condition in (*silences, *failures, *_find_mostly_unread(now))}
     return [by_subject[subject] for subject in sorted(by_subject)]
 
@@ -204,6 +208,14 @@ def _with_last_list(now: datetime) -> QuerySet[Any]:
     return CatalogueSettings.objects.annotate(
         last_list_id=Subquery(last.values("pk")), last_list_at=Subquery(last.values("received_at"))
     )
+
+
+def _find_unanswered_shops(now: datetime, downtimes: Downtimes) -> Iterator[Condition]:
+    has_waiting_product = Exists(ListWait.objects.filter(merchant=OuterRef("merchant"), is_urgent=True))
+    shops = select_shops_with_list().filter(has_waiting_product).annotate(since=F("unanswered_since"))
+    for shop in shops.filter(since__lt=downtimes.before(now, UNANSWERED_FOR)).defer("cached_pages"):
+        summary = labels.SHOP_UNANSWERED.format(shop=shop.address, duration=span(now - shop.since), reason=shop.error)
+        yield Condition(NAME, f"{SOURCE} {shop.pk}", WARN, summary, labels.PRICES_MISSING.format(shop=shop.merchant))
 
 
 def _find_failing_sources(now: datetime, downtimes: Downtimes) -> Iterator[Condition]:

@@ -61,11 +61,6 @@ def note_reading(source: PriceSource, *, read_at: datetime, now: datetime) -> No
         _queue_reading(source, now)
 
 
-def stop_asking(merchant: Merchant) -> None:
-    """Lets the next doubt try the list at once, unless a reading is going to continue."""
-    PriceSource.shops.filter(merchant=merchant, resumes_at=None).update(asked_at=None)
-
-
 def count_pages(source: PriceSource) -> int:
     """Returns how many full pages the shop's last complete list had."""
     products = PriceSource.objects.values_list("merchant__catalogue_settings__rows", flat=True).get(pk=source.pk)

@@ -29,6 +29,7 @@ class KeptReason(StrEnum):
     GONE = "gone"  # the merchant no longer sells it
     RETIRED = "retired"  # we no longer list the wine
     TAX_UNCLEAR = "tax unclear"  # visitors may see another price: see shown_prices.py
+    ASKING_SHOP = "asking the shop"  # only a followed shop's answer changes a price
 
 
 @dataclass(frozen=True, slots=True)

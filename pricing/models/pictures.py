@@ -55,6 +55,7 @@ class FetchHost(models.Model):
     host = models.TextField(primary_key=True)
     free_at = models.DateTimeField(help_text="The end of the pause, or the latest end of the request in progress.")
     next_start_at = models.DateTimeField(help_text="The next start for a request that has to wait.")
+    urgent_free_at = models.DateTimeField(null=True, help_text="The end of that pause if a product waits for the host.")
     failures = models.PositiveIntegerField(help_text="The number of consecutive failures.")
     refused_at = models.DateTimeField(null=True, help_text="When it asked us to wait, if that is its last answer.")
     is_shopify = models.BooleanField(db_default=False, help_text="Whether it shares the pace of all Shopify shops.")

@@ -77,6 +77,9 @@ class PriceSource(models.Model):
     products_paced_until = models.DateTimeField(
         null=True, editable=False, help_text="When these checks have paid off their requests at the steady pace."
     )
+    unanswered_since = models.DateTimeField(
+        null=True, editable=False, help_text="When these checks began to fail, unless the shop has answered since."
+    )
     # See following/webhooks/unused_webhooks.py.
     unused_webhook_at = models.DateTimeField(
         null=True, editable=False, help_text="When a webhook was last about other prices than those in its list."

@@ -1,31 +1,37 @@
 """Asks a followed WooCommerce shop for the products that its webhooks have changed, and records its answer.
 
 The answer speaks only of these products, and is never a complete list. If the shop does not give it, we read its whole
-list: see checks.py. No transaction is open during a download. A repeated check does no harm.
+list: see checks.py. If that fails too, we keep trying, at most 15 times an hour after the first ten minutes. No
+transaction is open during a download. A repeated check does no harm.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from datetime import timedelta
+from urllib.parse import urlsplit
 
 import structlog
 from django.db import transaction
 from django.utils import timezone
 
+from jobs.outbox import publish
 from pricing.fetching.client import DisallowedError, FetchError
-from pricing.fetching.hosts import HostBusyError
+from pricing.fetching.hosts import LONGEST_URGENT_PAUSE, HostBusyError, shorten_pause
 from pricing.following.shops.price_lists import NoPriceListError
 from pricing.following.shops.woocommerce import single_products
 from pricing.following.shops.woocommerce.price_list import WOOCOMMERCE_PAGE
+from pricing.following.sources import services
 from pricing.following.sources.product_answers import record_answer
 from pricing.listings import early_readings, held_prices, list_waits, product_requests
-from pricing.models import ListWait, Merchant, PriceSource
+from pricing.models import Merchant, PriceSource
 from pricing.tables.limits import UnreadableFileError
 
 log = structlog.get_logger(__name__)
 FIRST_RETRY_DELAY = timedelta(seconds=15)
-RETRY_FOR = timedelta(minutes=2)  # after a webhook. Then the whole list takes over, whose failures operators see
+RETRY_FOR = timedelta(minutes=2)  # then we try the whole list too, whose failures operators see
+# A shop that refuses both is asked after each webhook for this long, and then for its list and its products in turn.
+ASK_AT_ONCE_FOR = timedelta(minutes=10)
+TURN = timedelta(minutes=8)  # a refused list takes two requests
 
 
 def check_products(source_id: int) -> None:
@@ -33,6 +39,8 @@ def check_products(source_id: int) -> None:
     source = PriceSource.shops.select_related("merchant").defer("cached_pages").filter(pk=source_id).first()
     if source is None or source.merchant is None:
         return
+    if source.products_due_at and source.products_due_at > timezone.now() + RETRY_FOR:
+        return  # a later check has replaced this one
     merchant = source.merchant
     if not early_readings.has_list(merchant):
         product_requests.stop_asking(merchant)
@@ -40,11 +48,13 @@ def check_products(source_id: int) -> None:
 
     waits = list_waits.list_asked(merchant, limit=WOOCOMMERCE_PAGE)
     downloader = single_products.SingleProductDownloader(source)
+    shorten_pause(urlsplit(source.url))
     try:
         answer = single_products.read(source, downloader, [wait.system_id for wait in waits])
     except (FetchError, HostBusyError, NoPriceListError, UnreadableFileError) as error:
         log.info("source.products_failed", source=source.pk, reason=str(error))
-        _handle_failure(source, merchant, waits, error, requests=downloader.requests)
+        shorten_pause(urlsplit(source.url))  # so that the list gets its turn
+        _handle_failure(source, merchant, error, requests=downloader.requests)
         return
 
     with transaction.atomic():
@@ -52,30 +62,37 @@ def check_products(source_id: int) -> None:
         record_answer(merchant, answer, now=now)
         product_requests.count_requests(merchant, downloader.requests, now=now)
         product_requests.continue_asking(merchant, now=now)
+        was_unanswered = PriceSource.objects.filter(pk=source.pk, unanswered_since__isnull=False)
+        if was_unanswered.update(unanswered_since=None) and waits and source.error:
+            services.check_now(source=source)  # the shop is back, but its failed list may not be due for a day
     log.info("source.products_checked", source=source.pk, products=len(waits), requests=downloader.requests)
 
 
 @transaction.atomic
-def _handle_failure(
-    source: PriceSource, merchant: Merchant, waits: Sequence[ListWait], error: Exception, *, requests: int
-) -> None:
-    """Tries again after a passing failure, and otherwise asks for the whole list."""
+def _handle_failure(source: PriceSource, merchant: Merchant, error: Exception, *, requests: int) -> None:
+    """Lets the offers lapse that may be false by now, and decides when and how we ask next."""
     now = timezone.now()
     is_short_pause = isinstance(error, HostBusyError) and error.wait <= RETRY_FOR
     if not is_short_pause:
         held_prices.lapse_outdated(merchant, now=now)
+        PriceSource.objects.filter(pk=source.pk, unanswered_since=None).update(unanswered_since=now)
     product_requests.count_requests(merchant, requests, now=now)
-    waited = now - min((wait.asked_at for wait in waits if wait.asked_at), default=now)
-    delay = _find_retry_delay(error, waited)
-    if delay is not None and max(delay, waited) <= RETRY_FOR:
-        product_requests.continue_asking(merchant, now=now, delay=delay)
-        return
 
-    # A shop that refuses is read whole after each webhook, so its pages count towards the pace, once for each reading.
-    if delay is None and not early_readings.has_asked_since_last_check(source):
-        product_requests.count_requests(merchant, early_readings.count_pages(source) + 1, now=now)
-    early_readings.ask_for_list(merchant, now=now)
-    product_requests.stop_asking(merchant)
+    waited = now - (source.unanswered_since or now)
+    delay = _find_retry_delay(error, waited)
+    if delay is not None:
+        if delay > RETRY_FOR:
+            early_readings.ask_for_list(merchant, now=now)
+        product_requests.continue_asking(merchant, now=now, delay=min(delay, LONGEST_URGENT_PAUSE))
+    elif source.error and waited > ASK_AT_ONCE_FOR:
+        publish([services.check_command(source)], delay=TURN)
+        product_requests.continue_asking(merchant, now=now, delay=2 * TURN)
+    else:
+        # Such a shop is read whole after each webhook, so its pages count towards the pace, once for each reading.
+        if not (source.error or early_readings.has_asked_since_last_check(source)):
+            product_requests.count_requests(merchant, early_readings.count_pages(source) + 1, now=now)
+        early_readings.ask_for_list(merchant, now=now)
+        product_requests.stop_asking(merchant)
 
 
 def _find_retry_delay(error: Exception, waited: timedelta) -> timedelta | None:

@@ -87,6 +87,7 @@ def save_failure(source: PriceSource, reason: str, error: FetchError | None = No
             due_at=now + retry_delay(source, error, is_list_owed=early_readings.is_list_owed(source)),
             early_at=None,
             resumes_at=None,
+            products_paced_until=None,  # it has counted the pages of a list that we did not get
             failures=source.failures + 1,
             forbidden_since=since,
             error=reason,

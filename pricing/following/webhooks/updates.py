@@ -16,7 +16,7 @@ from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
 from pricing.listings import early_readings, held_prices, list_waits, recording, removal, shop_products, shown_prices
 from pricing.listings.results import KeptReason, ListingResult
-from pricing.models import Listing, Merchant
+from pricing.models import Listing, Merchant, PriceSource
 from pricing.names.listed import ListedPrice
 from pricing.offers.arrivals import is_first_import
 from pricing.price_rules import PriceObservation
@@ -72,8 +72,12 @@ def record_update(
         has_own_price=has_own_price,
         now=now,
     )
+    if PriceSource.shops.filter(merchant=merchant, unanswered_since__isnull=False).exists():
+        # Our next request may be minutes away. The lapse locks further listings, so it needs a transaction of its own.
+        wine_ids = [listing.wine_id for listing in by_system_id.values()]
+        transaction.on_commit(lambda: held_prices.lapse_outdated(merchant, wine_ids, now=now), robust=True)
 
-    results = _with_doubts(results, settled.doubted)
+    results = _with_doubts(results, settled)
     return _with_system_ids(results, by_system_id)
 
 
@@ -103,11 +107,12 @@ def _with_source_ids(prices: Sequence[ListedPrice], by_system_id: Mapping[str, L
     return [replace(price, source_id=_source_id(price.source_id, by_system_id)) for price in prices]
 
 
-def _with_doubts(results: Sequence[ListingResult], doubted: Sequence[ListedPrice]) -> list[ListingResult]:
-    """Gives each doubted price the result TAX_UNCLEAR, also if its listing was recorded without a price."""
-    doubted_ids = [price.source_id for price in doubted]
+def _with_doubts(results: Sequence[ListingResult], settled: shown_prices.SettledPrices) -> list[ListingResult]:
+    """Gives each doubted price the reason for the doubt, also if its listing was recorded without a price."""
+    reason = KeptReason.ASKING_SHOP if settled.has_list else KeptReason.TAX_UNCLEAR
+    doubted_ids = [price.source_id for price in settled.doubted]
     certain = [result for result in results if result.source_id not in doubted_ids]
-    return certain + [ListingResult(source_id, None, KeptReason.TAX_UNCLEAR) for source_id in doubted_ids]
+    return certain + [ListingResult(source_id, None, reason) for source_id in doubted_ids]
 
 
 def _with_system_ids(results: Sequence[ListingResult], by_system_id: Mapping[str, Listing]) -> list[ListingResult]:

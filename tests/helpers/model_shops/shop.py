@@ -29,7 +29,7 @@ from tests.helpers.model_shops.products import Product, ShopWine, Variant
 from tests.helpers.pictures.shop import Answer
 from winecellar import default_settings
 
-AGED_TIMES = ("due_at", "products_due_at", "products_paced_until")
+AGED_TIMES = ("due_at", "products_due_at", "products_paced_until", "unanswered_since")
 AGED_TIMES += ("unused_webhook_at", "unused_webhook_asked_at")
 HOST_TIMES = [field.name for field in FetchHost._meta.fields if isinstance(field, DateTimeField)]
 

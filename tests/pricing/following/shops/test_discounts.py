@@ -84,7 +84,7 @@ def test_an_accounts_own_price_is_no_drop_and_a_real_one_arrives_at_once(site, e
     shop.report_product(wine)
     assert (emailed(shop), shop.offers()) == ([], {BOTTLE: 48})
 
-    assert reprice(shop, wine, entered * Decimal("0.75"))["reason"] == "tax unclear"
+    assert reprice(shop, wine, entered * Decimal("0.75"))["reason"] == "asking the shop"
     assert emailed(shop) == ["36.00"]
 
 
@@ -99,8 +99,8 @@ def test_a_discount_that_cron_does_not_see_outlasts_a_purchase_and_a_cut(site):
 
 
 @gross_and_net
-@pytest.mark.parametrize(("displayed", "price"), [(20, "38.40"), (0, "48")])
-def test_without_its_list_a_discount_lasts_while_webhooks_display_it(site, entered, tax_factor, displayed, price):
+@pytest.mark.parametrize(("displayed", "price"), [(20, Decimal("38.40")), (0, None)])
+def test_in_an_outage_a_discount_lasts_while_webhooks_display_it(site, entered, tax_factor, displayed, price):
     shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
     shop.discount = 20
     shop.report_product(wine)
@@ -111,7 +111,9 @@ def test_without_its_list_a_discount_lasts_while_webhooks_display_it(site, enter
         shop.report_product(wine)
         for _ in range(3):
             shop.pass_minutes(16)
-    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: Decimal(price)}, 0)
+        assert shop.offers().get(BOTTLE) == price
+    shop.pass_minutes(10)
+    assert shop.offers() == shop.best_prices()
 
 
 def test_a_net_shops_price_has_its_vat_once_a_webhook_has_displayed_it(site):
@@ -216,24 +218,13 @@ def test_a_discount_ends_although_the_shops_own_price_has_taken_its_amount(site)
 
 
 @pytest.mark.parametrize(("entered", "vat", "price"), [(35, "1.2", 42), (50, "1.2", 60), (40, "1.19", 48)])
-def test_without_its_list_a_net_shops_first_change_arrives_but_no_other_vat_on_the_old_price(site, entered, vat, price):
+def test_in_an_outage_a_net_shops_first_change_waits_for_the_shops_answer(site, entered, vat, price):
     shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
     shop.account = Viewer(Decimal(vat), 0)
     with shop.failing_list(403):
         reprice(shop, wine, entered)
-        shop.settle()
-        assert shop.offers() == ({} if price > 48 else {BOTTLE: 48})
-        for _ in range(2):
-            shop.pass_minutes(16)
-        assert shop.offers() == {BOTTLE: price}
-
-
-def test_without_its_list_a_purchase_in_a_net_shop_is_no_drop_although_other_products_have_no_vat(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 40), simple(12, 2, 25)], tax_factor="1.2")
-    shop.follow()
-    Listing.objects.filter(price=30).update(entered_price=30)
-    with shop.failing_list(403):
-        shop.report_product(wine)
-        for _ in range(3):
-            shop.pass_minutes(16)
-    assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (48, 0)
+        for minutes in (0, 16, 16):
+            shop.pass_minutes(minutes)
+            assert shop.offers() == ({} if price > 48 else {BOTTLE: 48})
+    shop.pass_minutes(10)
+    assert shop.offers() == {BOTTLE: price}

@@ -51,33 +51,17 @@ def test_a_failed_reading_is_repeated_within_minutes(site):
     assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
 
 
-@pytest.mark.parametrize(("tax_factor", "expected"), [("1", [20, 22, 50]), ("1.2", [24, 36])])
-def test_once_the_list_is_denied_a_price_counts_unless_the_shop_adds_vat(site, tax_factor, expected):
-    shop = followed(site, wine := simple(11, 1, 30), known := simple(12, 2, 40), tax_factor=tax_factor)
-    reprice(shop, known, 20)
-    shop.settle()
-    before = shop.offers()
-    with shop.failing_list(403):
-        reprice(shop, wine, 22)
-        shop.report_product(simple(13, 3, 50))
-        shop.settle()
-        shop.pass_minutes(20)
-        assert shop.offers() == before
-        shop.pass_minutes(10)
-    assert (sorted(shop.offers().values()), ListWait.objects.count()) == (expected, 0)
-
-    reprice(shop, wine, 21)
-    shop.settle()
-    assert shop.offers()[BOTTLE] == shop.shown(Decimal(21))
-
-
-@pytest.mark.expensive
-def test_a_wait_ends_when_its_shop_is_paused(site):
-    shop = followed(site, simple(12, 2, 40))
-    shop.report_product(simple(11, 1, 30))
+def test_a_wait_ends_without_its_price_when_its_shop_is_paused_and_the_next_webhook_counts(site):
+    shop = followed(site, cut := simple(11, 1, 30), raised := simple(12, 2, 40))
+    reprice(shop, cut, 25)
+    reprice(shop, raised, 45)
+    shop.report_product(simple(13, 3, 30))
     services.pause(source=shop.source, now=timezone.now())
     shop.pass_minutes(0)
-    assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (30, 0)
+    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: 30}, 0)
+
+    shop.report_product(simple(13, 3, 30))
+    assert shop.offers() == {BOTTLE: 30, ShopWine(3): 30}
 
 
 @pytest.mark.expensive
@@ -191,6 +175,8 @@ def test_a_waiting_price_does_not_bring_back_what_a_newer_export_has_sold_out(si
         wine.variants[0].stock = 0
         shop.send_export()
         shop.pass_minutes(30)
+        assert shop.offers() == shop.best_prices()
+    shop.pass_minutes(10)
     assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
 
 

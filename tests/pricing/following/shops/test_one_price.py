@@ -161,7 +161,7 @@ def test_a_webhook_without_vat_makes_us_ask_once_and_a_real_drop_arrives(site):
     shop.has_location = False
     watch(shop, "28")
     answers = [shop.report_product(product)["results"][0]["reason"] for product in (wine, other, wine)]
-    assert answers == ["tax unclear"] * 3
+    assert answers == ["asking the shop"] * 3
     assert (subjects(shop), len(published(CHECK_PRODUCTS))) == ([], 1)
     shop.pass_minutes(15)  # until then, the list’s $30 may be from before a cut to $25
     assert (shop.offers(), subjects(shop)) == (shop.best_prices(), [])

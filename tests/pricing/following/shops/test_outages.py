@@ -96,13 +96,28 @@ def test_a_purchase_or_a_cut_keeps_the_offer(site, price):
         assert shop.offers()[BOTTLE] == 36
 
 
-def test_a_rise_by_just_the_vat_keeps_the_vat(site):
-    shop = followed(site, wine := simple(11, 1, 35), tax_factor="1.2")
+def test_a_rise_ends_the_old_offer_at_once_although_our_next_request_is_minutes_away(site):
+    shop = followed(site, wine := simple(11, 1, 40))
     with shop.failing_list(403):
-        for price in (30, 27):
-            reprice(shop, wine, price)
-            pass_half_an_hour(shop)
-            assert shop.offers() == shop.best_prices()
+        reprice(shop, wine, 30)
+        pass_half_an_hour(shop)
+        requests = len(site.requests)
+        reprice(shop, wine, 35)
+        assert (BOTTLE in shop.offers(), len(site.requests)) == (False, requests)
+
+
+def test_a_raised_product_does_not_take_over_an_offer_at_its_old_price(site):
+    shop = followed(site, wine := simple(11, 1, 40))
+    shop.products.append(twin := simple(12, 1, 50))
+    shop.check()
+    with shop.failing_list(403):
+        reprice(shop, wine, 30)
+        pass_half_an_hour(shop)
+        reprice(shop, twin, 55)
+        assert shop.offers()[BOTTLE] == 30
+        wine.variants[0].stock = 0
+        shop.report_product(wine)
+        assert BOTTLE not in shop.offers()
 
 
 @pytest.mark.parametrize("change", ["title", "suffix"])
@@ -130,7 +145,7 @@ def test_the_price_of_a_minimum_order_does_not_become_that_of_a_bottle(site, mon
     assert shop.offers() == before
 
 
-@pytest.mark.parametrize(("discount", "expected"), [(20, 32), (0, 40)])
+@pytest.mark.parametrize(("discount", "expected"), [(20, 32), (0, None)])
 def test_a_variable_products_webhook_neither_ends_nor_renews_the_discount_of_a_variation(site, discount, expected):
     shop = followed(site, wine := with_sizes(10, 1, 50, 90))
     shop.discount = 20
@@ -140,7 +155,7 @@ def test_a_variable_products_webhook_neither_ends_nor_renews_the_discount_of_a_v
         shop.report_variant(wine, wine.variants[0])
         shop.report_product(wine)
         pass_half_an_hour(shop)
-    assert shop.offers()[BOTTLE] == expected
+    assert shop.offers().get(BOTTLE) == expected
 
 
 def test_a_discounted_wine_does_not_return_without_its_discount(site):
@@ -196,7 +211,7 @@ def test_another_product_of_the_same_wine_counts_again_when_the_shop_has_answere
     assert (shop.offers()[BOTTLE], bool(mail.outbox)) == (price, is_emailed)
 
 
-def test_the_rise_of_a_dearer_product_leaves_the_offer_for_a_quarter_of_an_hour(site):
+def test_the_rise_of_a_dearer_product_leaves_the_offer_for_up_to_half_an_hour(site):
     shop = followed(site, simple(11, 1, 40))
     shop.products.append(twin := simple(12, 1, 50))
     shop.check()
@@ -204,7 +219,7 @@ def test_the_rise_of_a_dearer_product_leaves_the_offer_for_a_quarter_of_an_hour(
         reprice(shop, twin, 55)
         shop.pass_minutes(10)
         assert shop.offers()[BOTTLE] == 30
-        shop.pass_minutes(10)
+        shop.pass_minutes(20)
         assert BOTTLE not in shop.offers()
     shop.check()
     assert shop.offers()[BOTTLE] == 30

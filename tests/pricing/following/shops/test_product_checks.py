@@ -156,19 +156,6 @@ def test_a_failing_shop_gets_longer_pauses_and_its_whole_list_delays_no_later_cu
     assert shop.offers()[BOTTLE] == 20
 
 
-def test_a_shop_that_asks_for_a_long_pause_gets_it_and_its_webhook_counts_after_half_an_hour(site):
-    shop = followed(site, wine := simple(11, 1, 30))
-    reprice(shop, wine, 25)
-    shop.settle()
-    shop.free_host = lambda: None
-    answer_products_with(site, Answer(status=429, headers={"Retry-After": "7200"}))
-    reprice(shop, wine, 20)
-    shop.settle()
-    assert shop.offers()[BOTTLE] == 25
-    shop.pass_minutes(30)
-    assert (asked(site), shop.offers()[BOTTLE]) == (["11", "11"], 20)
-
-
 def test_a_members_price_does_not_count_while_only_the_whole_list_fails(site):
     shop = followed(site, wine := simple(11, 1, 30))
     reprice(shop, wine, 40)
