@@ -17,6 +17,7 @@ MOVED = {
     "pricing.feeds.shops.woocommerce": "pricing.following.shops.woocommerce.webhook",
     "pricing.lapses": "pricing.freshness.lapses",
     "pricing.listings.matching": "pricing.names.matching",
+    "pricing.listings.wines": "pricing.listings.identifying.wines",
     "pricing.matching": "pricing.names.listed",
     "pricing.missing_prices": "pricing.freshness.missing_prices",
     "pricing.money_fields": "pricing.models.fields",
@@ -24,7 +25,7 @@ MOVED = {
     "pricing.shops.price_lists": "pricing.following.shops.price_lists",
     "pricing.shops.registry": "pricing.following.shops.registry",
     "pricing.sources.access": "pricing.following.sources.access",
-    "pricing.wines": "pricing.listings.wines",
+    "pricing.wines": "pricing.listings.identifying.wines",
 }
 PACKAGES = {"pricing.feeds.shops", "pricing.shops", "pricing.sources"}
 RENAMED = {

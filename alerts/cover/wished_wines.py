@@ -7,7 +7,7 @@ from functools import cache
 from typing import TypeVar
 
 from alerts.wishes import Wish
-from pricing.listings.known_wines import KnownWines
+from pricing.listings.identifying.known_wines import KnownWines
 
 Key = TypeVar("Key")
 

@@ -23,7 +23,7 @@ from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
-from pricing.listings import wines
+from pricing.listings.identifying import wines
 from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, PriceHistory, Wine
 from pricing.names import codes
 from pricing.offers import release_held_prices

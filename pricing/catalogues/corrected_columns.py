@@ -19,9 +19,10 @@ from pricing.catalogues import leases
 from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.corrections.errors import CorrectionError
 from pricing.corrections.services import merge
-from pricing.listings import identify, services, wine_store
-from pricing.listings.known_wines import KnownWines
-from pricing.listings.wines import describe
+from pricing.listings import services
+from pricing.listings.identifying import identify, wine_store
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, Wine
 from pricing.names.listed import MatchedBy
 

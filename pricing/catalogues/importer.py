@@ -45,7 +45,8 @@ from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import READER_VERSION, RowInterpreter
-from pricing.listings import early_readings, list_waits, removal, shown_prices
+from pricing.listings import removal
+from pricing.listings.waits import early_readings, list_waits, shown_prices
 from pricing.listings.wine_offers import row_time
 from pricing.listings.years import describe_disagreements
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
@@ -203,9 +204,9 @@ def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> No
     file.settings["read_anew"] = _had_other_reader(reader.last_file)
     file.settings["question"] = next((question for sheet in file.sheets for question in sheet["questions"]), "")
     if file.is_sent and file.has_format(Format.WOOCOMMERCE_TEXT):
-        has_list = early_readings.has_list(file.merchant)
-        file.settings["partial"] = has_list
-        file.settings["lacks_tax"] = not has_list and shown_prices.load_evidence(file.merchant).adds_tax
+        is_shop_asked = early_readings.can_ask_for_products(file.merchant)
+        file.settings["partial"] = is_shop_asked
+        file.settings["lacks_tax"] = not is_shop_asked and shown_prices.load_evidence(file.merchant).adds_tax
 
 
 def _had_other_reader(last: CatalogueFile | None) -> bool:

@@ -19,10 +19,11 @@ from pricing.catalogues.problems import Problems, rejection_problem, unmatched_p
 from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
-from pricing.listings import list_waits, recording, shop_products, shown_prices
+from pricing.listings import recording, shop_products
+from pricing.listings.identifying.same_rows import RowName, is_derived
 from pricing.listings.results import KeptReason, ListingResult
-from pricing.listings.same_rows import RowName, is_derived
 from pricing.listings.state import DETAIL_COLUMNS, RowDigests, listing_details
+from pricing.listings.waits import list_waits, shown_prices
 from pricing.models import CatalogueFile, CatalogueRemark, Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
 from pricing.names.products import is_wine
@@ -60,7 +61,7 @@ def record_rows(
     # For the products of a shop system, weigh them against what its webhooks and its list have told us.
     listings = shop_products.find_for_file(file.merchant, prices, now=now)
     prices = _keep_sold_out(file, prices, listings, rows)
-    current = list_waits.drop_outdated(file, prices)
+    current = list_waits.drop_lagging_rows(file, prices)
     is_export = file.has_format(Format.WOOCOMMERCE_TEXT)
     settled = shown_prices.settle_file(file.merchant, current, listings, is_export=is_export)
     rejected = unreadable + _reject_doubted(settled, rows)
@@ -144,7 +145,7 @@ def _keep_sold_out(
 
 
 def _reject_doubted(settled: shown_prices.SettledPrices, rows: _Rows) -> list[RejectedRow]:
-    reason = labels.PRICE_READ_FROM_SHOP if settled.has_list else labels.PRICE_MAY_LACK_TAX
+    reason = labels.PRICE_READ_FROM_SHOP if settled.is_shop_asked else labels.PRICE_MAY_LACK_TAX
     return [RejectedRow(rows[each.source_id].raw.line, "price", reason, each.source_id) for each in settled.doubted]
 
 

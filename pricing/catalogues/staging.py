@@ -19,7 +19,7 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.database.schemas import SCHEMA_ID
 from pricing.catalogues.completeness import NEARLY_ALL, SAMPLE_SIZE
 from pricing.catalogues.readers.rows import RawRow
-from pricing.listings.same_rows import DERIVED_ID_PREFIX
+from pricing.listings.identifying.same_rows import DERIVED_ID_PREFIX
 from pricing.models import CatalogueFile
 from pricing.models.offer_details import OFFER_DETAILS
 

@@ -17,7 +17,7 @@ from django.db import transaction
 from pricing import labels
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.wine_table_rows import TableRow, read_table
-from pricing.listings import identify, wine_store
+from pricing.listings.identifying import identify, wine_store
 from pricing.models import Merchant
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import NON_VINTAGE, UnclearVintageError, read_vintage

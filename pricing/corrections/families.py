@@ -16,8 +16,8 @@ from django.db.models import Q
 from jobs.lib.plurals import count_of
 from pricing.corrections import labels
 from pricing.corrections.errors import CorrectionError
-from pricing.listings import identify
-from pricing.listings.wines import publish_described, publish_regrouped
+from pricing.listings.identifying import identify
+from pricing.listings.identifying.wines import publish_described, publish_regrouped
 from pricing.models import IN_CATALOGUE, Correction, Wine
 
 KINDS = (Correction.Kind.JOIN, Correction.Kind.PART)

@@ -17,7 +17,7 @@ from pricing.corrections.errors import CorrectionError
 from pricing.corrections.offers import list_offers
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
-from pricing.listings.identify import add_wine_for
+from pricing.listings.identifying.identify import add_wine_for
 from pricing.listings.state import listing_details
 from pricing.models import Correction, Listing, PriceSource, Wine, WineAlias
 from pricing.names.listed import MatchedBy

@@ -9,8 +9,9 @@ from datetime import datetime
 from django.db import transaction
 
 from pricing.corrections import rules, services
-from pricing.listings import identify, state, wine_store
-from pricing.listings.wines import describe
+from pricing.listings import state
+from pricing.listings.identifying import identify, wine_store
+from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias
 from pricing.names.listed import MatchedBy, read_listing
 from pricing.names.matching import describe_listing

@@ -16,8 +16,8 @@ from django.utils import timezone
 
 from jobs.messages import Message
 from pricing.corrections import families
-from pricing.listings.equal_titles import find_split_titles
-from pricing.listings.known_wines import KnownWines
+from pricing.listings.identifying.equal_titles import find_split_titles
+from pricing.listings.identifying.known_wines import KnownWines
 from pricing.models import Correction, LikelyDuplicate, Wine
 from pricing.names.family_conflicts import are_different_wines
 from pricing.names.matching import KnownWine

@@ -20,7 +20,7 @@ from pricing import callbacks
 from pricing.corrections.offers import ShopKey, ShopMove, ShopRecord, ShopSide, find_senders, list_offers
 from pricing.events import WINE_CORRECTED
 from pricing.history import moved_prices
-from pricing.listings import wines
+from pricing.listings.identifying import wines
 from pricing.models import (
     Correction,
     FollowedBottle,

@@ -35,7 +35,7 @@ from pricing.feeds import arrivals
 from pricing.following.sources.retries import has_failed_too_long
 from pricing.freshness import lapses
 from pricing.freshness.unread_shops import find_unread_shops
-from pricing.listings.early_readings import select_shops_with_list
+from pricing.listings.waits.early_readings import select_shops_with_list
 from pricing.models import (
     CatalogueFile,
     CatalogueSettings,

@@ -89,7 +89,7 @@ def _choose_system_id(newest_first: Sequence[Listing]) -> str:
 
 
 def _end_too_cheap_offers(merchant: Merchant, copies: Sequence[Listing], *, has_sold_out: bool, now: datetime) -> None:
-    """Ends the offers whose price only an outdated copy had."""
+    """Ends the offers whose price only an older copy had."""
     wines = wine_offers.lock_wines(listing.wine_id for listing in copies)
     offers = {(listing.wine_id, listing.terms) for listing in copies if listing.wine_id}
     ended = []

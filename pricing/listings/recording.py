@@ -19,10 +19,11 @@ from django.db import transaction
 from django.db.models import Q
 
 from pricing.events import CORRECTION_ATTRIBUTE
-from pricing.listings import identify, state, wine_offers, wine_store
+from pricing.listings import state, wine_offers
+from pricing.listings.identifying import identify, wine_store
+from pricing.listings.identifying.same_rows import RowName, may_be_other_lot, may_be_other_size
+from pricing.listings.identifying.shop_listings import FindInFile
 from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
-from pricing.listings.same_rows import RowName, may_be_other_lot, may_be_other_size
-from pricing.listings.shop_listings import FindInFile
 from pricing.listings.state import ColumnValues, RowDigests
 from pricing.listings.wine_offers import EndedListing
 from pricing.listings.years import settle_years

@@ -13,7 +13,7 @@ from django.db.models import F, Q, QuerySet
 from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.listings import recording, shop_products, state
-from pricing.listings.shop_listings import assume_all_listed
+from pricing.listings.identifying.shop_listings import assume_all_listed
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
 

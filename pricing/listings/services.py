@@ -9,7 +9,8 @@ from django.db import transaction
 from django.db.models import Q
 
 from pricing import labels
-from pricing.listings import identify, state, wine_offers, wine_store
+from pricing.listings import state, wine_offers
+from pricing.listings.identifying import identify, wine_store
 from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
 from pricing.listings.state import (
     listing_details,

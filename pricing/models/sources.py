@@ -70,7 +70,7 @@ class PriceSource(models.Model):
         editable=False,
         help_text="When a webhook or an export last left a doubt that its list has to settle.",
     )
-    # See listings/product_requests.py.
+    # See listings/waits/product_requests.py.
     products_due_at = models.DateTimeField(
         null=True, editable=False, help_text="When the queued check of its waiting products is due."
     )
@@ -213,7 +213,7 @@ MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource
 
 
 class ListWait(models.Model):
-    """A product that a webhook has changed, until its shop's list has answered. See listings/list_waits.py."""
+    """A product that a webhook has changed, until its shop's list has answered. See listings/waits/list_waits.py."""
 
     pk = models.CompositePrimaryKey("merchant_id", "system_id")
     merchant = models.ForeignKey(

@@ -15,7 +15,7 @@ from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
 from jobs.scheduler.job import Run
 from pricing import labels
-from pricing.listings import identify
+from pricing.listings.identifying import identify
 from pricing.models import Listing, Merchant
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.products import is_wine

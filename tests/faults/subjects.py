@@ -62,7 +62,7 @@ from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
 from pricing.following.pasted import hosts
 from pricing.following.sources import services as sources
-from pricing.listings.wines import describe, publish_regrouped
+from pricing.listings.identifying.wines import describe, publish_regrouped
 from pricing.models import (
     CatalogueFile,
     Correction,

@@ -11,7 +11,7 @@ from django.utils import timezone
 from alerts.models import Alert
 from jobs.outbox import publish
 from pricing.events import PriceChanged
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import Merchant, Offer, Wine
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app

@@ -22,7 +22,7 @@ from jobs.dead_letters.store import write_audit
 from jobs.lib.database import by_index, pipelined, run
 from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.outbox import publish
-from pricing.listings.same_rows import is_derived
+from pricing.listings.identifying.same_rows import is_derived
 from pricing.models import full_name
 from pricing.names.bottle_sizes import format_size
 from pricing.names.display_names import with_producer

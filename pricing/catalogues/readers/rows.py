@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from pricing import labels
 from pricing.catalogues.readers.cells.size_in_ids import write_pack
-from pricing.listings.same_rows import DERIVED_ID_PREFIX
+from pricing.listings.identifying.same_rows import DERIVED_ID_PREFIX
 from pricing.origins.tags import join_tags
 
 # As in the table of listings.
@@ -60,7 +60,7 @@ class RawRow(NamedTuple):
     # What else a shop system calls the product: see listings/shop_products.py.
     system_id: str = ""
     handle: str = ""
-    price_as: str = ""  # AS_ENTERED or AS_SHOWN, if these may differ: see listings/shown_price_rules.py
+    price_as: str = ""  # AS_ENTERED or AS_SHOWN, if these may differ: see listings/waits/shown_price_rules.py
     own_price: str = ""  # the shop's own, if `price` is that of a discount plugin
     pack: str = ""  # the number of bottles of that size that the price is for, in digits, if `size` may lack it
     unclear: str = ""  # why the row's cells give no certain size or number of bottles

@@ -24,8 +24,8 @@ from pricing.following.pasted.pins import is_unambiguous
 from pricing.following.pasted.public_addresses import is_public_address
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.variants.listing_details import is_price_clear
-from pricing.listings import identify
-from pricing.listings.known_wines import KnownWines
+from pricing.listings.identifying import identify
+from pricing.listings.identifying.known_wines import KnownWines
 from pricing.models import IN_CATALOGUE, FollowedBottle, Listing, Merchant, PastedPage, Wine, WineAlias
 from pricing.names.details import Vintage
 from pricing.names.listed import ListedPrice

@@ -16,7 +16,7 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.catalogues.row_source import CatalogueReader
 from pricing.constants import PRICE_CURRENCY
-from pricing.listings import identify
+from pricing.listings.identifying import identify
 from pricing.models import CatalogueFile
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size

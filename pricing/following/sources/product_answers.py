@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from pricing.following.shops.woocommerce.single_products import ProductAnswer
-from pricing.listings import early_readings, list_waits, recording, shop_products, shown_prices
+from pricing.listings import recording, shop_products
+from pricing.listings.waits import early_readings, list_waits, shown_prices
 from pricing.models import Listing, Merchant
 from pricing.names.listed import ListedPrice
 from pricing.offers.arrivals import is_first_import
@@ -15,7 +16,7 @@ from pricing.offers.arrivals import is_first_import
 def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -> None:
     """Records the prices that answer their waits. Call it in a transaction."""
     listings = shop_products.find_for_file(merchant, answer.prices, now=now)
-    current = list_waits.drop_lagging(merchant, answer.prices, read_at=answer.read_at)
+    current = list_waits.drop_lagging_answers(merchant, answer.prices, read_at=answer.read_at)
     prices = shown_prices.settle_file(merchant, current, listings).prices
 
     has_arrivals = not is_first_import(merchant, new_offers=1, now=now)  # each product had a webhook of its own

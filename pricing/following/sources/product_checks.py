@@ -22,7 +22,7 @@ from pricing.following.shops.woocommerce import single_products
 from pricing.following.shops.woocommerce.price_list import WOOCOMMERCE_PAGE
 from pricing.following.sources import services
 from pricing.following.sources.product_answers import record_answer
-from pricing.listings import early_readings, held_prices, list_waits, product_requests
+from pricing.listings.waits import doubted_prices, early_readings, list_waits, product_requests
 from pricing.models import Merchant, PriceSource
 from pricing.tables.limits import UnreadableFileError
 
@@ -42,7 +42,7 @@ def check_products(source_id: int) -> None:
     if source.products_due_at and source.products_due_at > timezone.now() + RETRY_FOR:
         return  # a later check has replaced this one
     merchant = source.merchant
-    if not early_readings.has_list(merchant):
+    if not early_readings.can_ask_for_products(merchant):
         product_requests.stop_asking(merchant)
         return
 
@@ -74,7 +74,7 @@ def _handle_failure(source: PriceSource, merchant: Merchant, error: Exception, *
     now = timezone.now()
     is_short_pause = isinstance(error, HostBusyError) and error.wait <= RETRY_FOR
     if not is_short_pause:
-        held_prices.lapse_outdated(merchant, now=now)
+        doubted_prices.lapse_unconfirmed(merchant, now=now)
         PriceSource.objects.filter(pk=source.pk, unanswered_since=None).update(unanswered_since=now)
     product_requests.count_requests(merchant, requests, now=now)
 

@@ -27,7 +27,7 @@ from pricing.following.shops.price_lists import NoPriceListError, PriceList, Sho
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
 from pricing.following.sources.retries import retry_delay
-from pricing.listings import early_readings
+from pricing.listings.waits import early_readings
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource, VariableProduct
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http

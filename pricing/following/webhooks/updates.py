@@ -1,6 +1,7 @@
 """Applies what a webhook says about a product to the merchant's listings and offers.
 
 A webhook names its products by system IDs. Their listings may have other source IDs, which an export gave them.
+listings/waits/__init__.py follows a price from here to its offer.
 """
 
 from __future__ import annotations
@@ -14,8 +15,9 @@ from django.db import transaction
 from pricing.following.shops import woocommerce
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.listings import early_readings, held_prices, list_waits, recording, removal, shop_products, shown_prices
+from pricing.listings import recording, removal, shop_products
 from pricing.listings.results import KeptReason, ListingResult
+from pricing.listings.waits import doubted_prices, early_readings, list_waits, shown_prices
 from pricing.models import Listing, Merchant, PriceSource
 from pricing.names.listed import ListedPrice
 from pricing.offers.arrivals import is_first_import
@@ -36,7 +38,7 @@ def record_update(
 
     # Hold back the prices that visitors may not see. In a followed WooCommerce shop, these are all.
     settled = _settle(merchant, update, by_system_id)
-    unpriced = held_prices.hold(merchant, settled.doubted, by_system_id, now=now)
+    unpriced = doubted_prices.keep_offers(merchant, settled.doubted, by_system_id, now=now)
 
     # Record the prices, and end the offers of the variants that have gone.
     results = recording.record_prices(
@@ -61,7 +63,7 @@ def record_update(
         )
 
     # If we follow the shop, wait for it to show the change. sources/product_checks.py asks WooCommerce for that.
-    held_prices.save_quantities(merchant, settled.doubted, by_system_id)
+    doubted_prices.save_quantities(merchant, settled.doubted, by_system_id)
     list_waits.begin(
         merchant,
         before=by_system_id,
@@ -75,7 +77,7 @@ def record_update(
     if PriceSource.shops.filter(merchant=merchant, unanswered_since__isnull=False).exists():
         # Our next request may be minutes away. The lapse locks further listings, so it needs a transaction of its own.
         wine_ids = [listing.wine_id for listing in by_system_id.values()]
-        transaction.on_commit(lambda: held_prices.lapse_outdated(merchant, wine_ids, now=now), robust=True)
+        transaction.on_commit(lambda: doubted_prices.lapse_unconfirmed(merchant, wine_ids, now=now), robust=True)
 
     results = _with_doubts(results, settled)
     return _with_system_ids(results, by_system_id)
@@ -92,7 +94,7 @@ def _settle(merchant: Merchant, update: ShopUpdate, by_system_id: Mapping[str, L
     prices = _with_source_ids(update.prices, by_system_id)
     by_source_id = {listing.source_id: listing for listing in by_system_id.values()}
     is_woocommerce = any(woocommerce.product_id(price.system_id) for price in prices)
-    if is_woocommerce and early_readings.has_list(merchant):
+    if is_woocommerce and early_readings.can_ask_for_products(merchant):
         return shown_prices.doubt_all(prices, by_source_id)
     return shown_prices.settle_without_list(merchant, prices, by_source_id)
 
@@ -109,7 +111,7 @@ def _with_source_ids(prices: Sequence[ListedPrice], by_system_id: Mapping[str, L
 
 def _with_doubts(results: Sequence[ListingResult], settled: shown_prices.SettledPrices) -> list[ListingResult]:
     """Gives each doubted price the reason for the doubt, also if its listing was recorded without a price."""
-    reason = KeptReason.ASKING_SHOP if settled.has_list else KeptReason.TAX_UNCLEAR
+    reason = KeptReason.ASKING_SHOP if settled.is_shop_asked else KeptReason.TAX_UNCLEAR
     doubted_ids = [price.source_id for price in settled.doubted]
     certain = [result for result in results if result.source_id not in doubted_ids]
     return certain + [ListingResult(source_id, None, reason) for source_id in doubted_ids]

@@ -15,7 +15,7 @@ from alerts.models import Alert, AlertMatch, SearchKey
 from jobs.lib.database import execute
 from jobs.testing import published, run_job, run_pending
 from pricing.corrections.services import merge
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import Wine, WineDocument
 from pricing.search import index
 from tests.helpers.alerts.market import set_rates, shop

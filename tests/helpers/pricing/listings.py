@@ -8,7 +8,7 @@ from django.db import transaction
 from jobs.testing import run_pending
 from pricing.listings import recording
 from pricing.listings import services as listings_services
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import Listing, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cast import NOW

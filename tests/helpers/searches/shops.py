@@ -11,7 +11,7 @@ from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from jobs.testing import run_pending
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation

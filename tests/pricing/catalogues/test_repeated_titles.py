@@ -5,7 +5,7 @@ from unittest import mock
 import pytest
 
 from pricing.catalogues import importer
-from pricing.listings import shop_listings
+from pricing.listings.identifying import shop_listings
 from pricing.models import Listing
 from pricing.names import likeness, matching
 from tests.helpers.cast import merchant

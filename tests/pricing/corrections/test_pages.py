@@ -10,7 +10,7 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
-from pricing.listings import wines
+from pricing.listings.identifying import wines
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from tests.helpers import cast
 from tests.helpers.corrections.clients import signed_in

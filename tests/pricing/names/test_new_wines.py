@@ -2,7 +2,7 @@
 
 import pytest
 
-from pricing.listings.known_producers import is_by_known_producer
+from pricing.listings.identifying.known_producers import is_by_known_producer
 from pricing.names.details import NON_VINTAGE
 from pricing.names.listed import read_listing
 from pricing.names.matching import describe_listing

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from pricing.listings.identify import Identifier, Item
-from pricing.listings.known_wines import KnownWines
-from pricing.listings.shop_listings import ShopListings
+from pricing.listings.identifying.identify import Identifier, Item
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.shop_listings import ShopListings
 from pricing.models import Merchant
 from pricing.names.listed import read_listing
 from pricing.names.matching import FoundWine

@@ -9,7 +9,7 @@ from functools import cached_property, partial
 from typing import NamedTuple
 from uuid import UUID
 
-from pricing.listings.known_wines import KnownWines, stored_keys
+from pricing.listings.identifying.known_wines import KnownWines, stored_keys
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import Vintage
 from pricing.names.families import find_family, has_title

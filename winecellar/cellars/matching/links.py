@@ -19,7 +19,7 @@ from jobs.messages import Message, dumps
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from jobs.tasks.api import Task, task
-from pricing.listings.known_wines import load_keys
+from pricing.listings.identifying.known_wines import load_keys
 from pricing.names import keys
 from winecellar.cellars.matching.facts import DUE, describe_bottles, describe_notes
 from winecellar.cellars.matching.link_rules import LinkChooser, read_link

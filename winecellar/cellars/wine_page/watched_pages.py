@@ -11,7 +11,7 @@ from uuid import uuid4
 
 from django.db.models import Q
 
-from pricing.listings.known_wines import load_keys, stored_keys
+from pricing.listings.identifying.known_wines import load_keys, stored_keys
 from pricing.models import FollowedBottle, Wine
 from pricing.names.matching import KnownWine, SoughtWine, describe_facts, keep_colours_apart
 from pricing.names.new_wines import WineProfile

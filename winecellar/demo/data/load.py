@@ -24,7 +24,7 @@ from pricing.countries import ANYWHERE
 from pricing.currencies.exchange_rates import latest_rates
 from pricing.feeds.credentials import create_key, is_active, revoke
 from pricing.history import daily_store, reduction_store
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import AnyOffer, ExchangeRate, FeedKey, Merchant, PriceHistory, Wine
 from pricing.money.conversion import stated_price
 from pricing.money.reference_rates import reference_rates

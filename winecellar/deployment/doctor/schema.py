@@ -24,7 +24,7 @@ TRIGGERS = {
 }
 # Columns that no model has.
 KEPT_COLUMNS = {
-    # The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
+    # The SQL of pricing/catalogues/diff.py and pricing/listings/identifying/known_wines.py reads them.
     "pricing_wine": {"names", "words"},
 }
 # What REINDEX CONCURRENTLY appends to the new index, and later to the old one. It adds a number if the name is taken.

@@ -18,7 +18,7 @@ from pricing.following.pasted.cleanup import WHOLE_PAGE_ID, whole_page_listings
 from pricing.following.pasted.pins import Pin, Reading
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.following.sources import services as sources
-from pricing.listings import wines
+from pricing.listings.identifying import wines
 from pricing.models import FollowedBottle, Listing, Merchant, PriceSource, Wine
 
 FIRST_ALERT_WITHIN = timedelta(minutes=5)  # of a page's first reading

@@ -17,8 +17,8 @@ from jobs.scheduler.job import Run
 from pricing.corrections import rules, services
 from pricing.corrections.offers import list_offers
 from pricing.corrections.transfer import publish_corrected
-from pricing.listings import identify, wine_store
-from pricing.listings.known_wines import KnownWines
+from pricing.listings.identifying import identify, wine_store
+from pricing.listings.identifying.known_wines import KnownWines
 from pricing.models import Wine
 from pricing.names import matching
 from pricing.names.listed import MatchedBy

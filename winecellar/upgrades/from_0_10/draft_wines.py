@@ -18,10 +18,12 @@ from jobs.lib import database
 from jobs.models import JobRun
 from jobs.scheduler.job import Run
 from pricing.following.shops.woocommerce.webhook import DRAFT_LINK
-from pricing.listings import early_readings, shop_products, state, wine_store
-from pricing.listings.known_wines import KnownWines
+from pricing.listings import shop_products, state
+from pricing.listings.identifying import wine_store
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.wines import describe
+from pricing.listings.waits import early_readings
 from pricing.listings.wine_offers import lock_wines
-from pricing.listings.wines import describe
 from pricing.models import IN_CATALOGUE, AnyOffer, Correction, HeldPrice, Listing, PriceHistory, Wine, WineAlias
 from pricing.names.listed import MatchedBy
 from winecellar.cellars.models import Bottle, RowFacts

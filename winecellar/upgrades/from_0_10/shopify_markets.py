@@ -2,7 +2,7 @@
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings import early_readings
+from pricing.listings.waits import early_readings
 from pricing.models import Merchant, PriceSource, SigningSecret
 
 

@@ -9,9 +9,9 @@ from datetime import datetime
 from django.db.models import Q
 
 from pricing.corrections import rules, services
-from pricing.listings import identify, wine_store
-from pricing.listings.known_wines import KnownWines
-from pricing.listings.same_rows import AliasSource
+from pricing.listings.identifying import identify, wine_store
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.same_rows import AliasSource
 from pricing.listings.state import describe_stored
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine
 from pricing.names.matching import Description, KnownWine, SoughtWine, find_wine

@@ -10,7 +10,7 @@ from itertools import islice
 from django.db.models import Q, QuerySet
 
 from jobs.scheduler.job import Run
-from pricing.listings.known_producers import is_by_known_producer
+from pricing.listings.identifying.known_producers import is_by_known_producer
 from pricing.listings.scheduled_jobs import CHUNK, match_in_chunks
 from pricing.models import Listing
 from pricing.names.listed import read_listing

@@ -12,7 +12,7 @@ from django.db.models import QuerySet
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.names import keys
 from winecellar.upgrades.rematching import moves, titles

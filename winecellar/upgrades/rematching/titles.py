@@ -12,8 +12,8 @@ from alerts.models import Alert
 from pricing.corrections import services
 from pricing.corrections.transfer import publish_corrected
 from pricing.listings import state
+from pricing.listings.identifying.wines import describe
 from pricing.listings.services import unmatch
-from pricing.listings.wines import describe
 from pricing.models import Listing, Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, has_unknown_size
 from pricing.names.likeness import Likeness, compare

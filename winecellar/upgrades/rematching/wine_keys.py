@@ -7,8 +7,8 @@ from datetime import datetime
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings import identify, known_wines, wine_store
-from pricing.listings.wines import publish_described
+from pricing.listings.identifying import identify, known_wines, wine_store
+from pricing.listings.identifying.wines import publish_described
 from pricing.models import Listing, Wine
 
 WINES_PER_CHUNK = 500

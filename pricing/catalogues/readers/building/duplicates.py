@@ -6,7 +6,7 @@ from collections import Counter
 from hashlib import blake2b
 
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_row_id
-from pricing.listings.same_rows import is_derived
+from pricing.listings.identifying.same_rows import is_derived
 from pricing.tables.limits import FileLimits
 
 BUCKETS = 1 << 16

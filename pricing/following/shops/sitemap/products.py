@@ -279,7 +279,7 @@ def _is_reworded(old: PageListing, name: str, variants: list[Variant], product: 
     one, other = read_listing(name), read_listing(old.name)
     if one.unclear or (one.vintage, one.packing, one.terms) != (other.vintage, other.packing, other.terms):
         return False
-    if old.gtin and old.gtin == variants[0].gtin:  # it keeps its ID, and listings/identify.py decides about its wine
+    if old.gtin and old.gtin == variants[0].gtin:  # it keeps its ID, and listings/identifying/ decides about its wine
         return True
     return is_reworded(_as_sought(name, _price(variants[0]), old), _as_sought(old.name, old.price, old))
 

@@ -22,7 +22,7 @@ from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.sources import services as sources
 from pricing.hooks.reparsing import reparse
 from pricing.listings import recording
-from pricing.listings.known_wines import list_without_keys
+from pricing.listings.identifying.known_wines import list_without_keys
 from pricing.models import (
     Correction,
     FollowedBottle,

@@ -14,7 +14,7 @@ from jobs.testing import run_pending
 from pricing.following.shops.price_lists import alert_interval
 from pricing.following.sources import services
 from pricing.following.sources.scheduled_jobs import SEARCH_DELAY
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import Merchant, PriceSource, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import shelf

@@ -17,7 +17,7 @@ from pricing.following.shops.sitemap.sitemaps import SitemapEntry
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.services import discard
-from pricing.listings.wines import describe
+from pricing.listings.identifying.wines import describe
 from pricing.models import AnyOffer, Arrival, FetchHost, Listing, PriceSource, SitemapPage, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import shelf

@@ -16,7 +16,7 @@ from jobs.lib.database import execute, fetch_tuples
 from jobs.testing import run_job, run_pending
 from pricing.corrections import families
 from pricing.corrections import services as corrections
-from pricing.listings.wines import publish_described
+from pricing.listings.identifying.wines import publish_described
 from pricing.models import Merchant, Wine
 from pricing.names.listed import MatchedBy
 from tests.helpers.cast import NOW, described, person, wine

@@ -12,7 +12,7 @@ from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import transaction
 
 from jobs.lib.garbage_collection import gc_disabled
-from pricing.listings.wines import follow_merges
+from pricing.listings.identifying.wines import follow_merges
 from pricing.names.listed import MatchedBy
 from pricing.names.matching import Match
 from winecellar.cellars.importing.apply import wish_lists

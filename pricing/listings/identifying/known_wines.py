@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from jobs.lib.database import execute, fetch_by_index
 from pricing.constants import PRICE_CURRENCY
-from pricing.listings.same_rows import Alias, AliasSource
+from pricing.listings.identifying.same_rows import Alias, AliasSource
 from pricing.names import keys
 from pricing.names.details import Vintage, comparable
 from pricing.names.matching import Description, KnownWine, describe_facts

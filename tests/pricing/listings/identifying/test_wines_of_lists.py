@@ -5,7 +5,7 @@ from io import StringIO
 import pytest
 from django.core.management import call_command
 
-from pricing.listings import known_wines
+from pricing.listings.identifying import known_wines
 from pricing.models import LikelyDuplicate, Listing, Merchant, Offer, SpecialOffer, Wine, WineAlias, WineKey
 from pricing.names import keys
 from tests.helpers import cast

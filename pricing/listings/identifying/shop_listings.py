@@ -8,8 +8,8 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 
 from jobs.lib.database import fetch_by_index, fetch_tuples
-from pricing.listings.known_wines import KnownWines
-from pricing.listings.same_rows import is_derived
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.same_rows import is_derived
 from pricing.models import Merchant
 from pricing.names import matching, rewording
 from pricing.names.likeness import contradict

@@ -15,12 +15,13 @@ from jobs.lib.database.schemas import take_lock
 from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
-from pricing.listings import state, wine_store
-from pricing.listings.known_producers import is_by_known_producer
-from pricing.listings.known_wines import KnownWines
-from pricing.listings.same_rows import Alias, AliasSource, ListedRow, RowName
-from pricing.listings.shop_listings import FindInFile, ShopListings, assume_all_listed
-from pricing.listings.wines import follow_merges
+from pricing.listings import state
+from pricing.listings.identifying import wine_store
+from pricing.listings.identifying.known_producers import is_by_known_producer
+from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.same_rows import Alias, AliasSource, ListedRow, RowName
+from pricing.listings.identifying.shop_listings import FindInFile, ShopListings, assume_all_listed
+from pricing.listings.identifying.wines import follow_merges
 from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching, rewording
 from pricing.names.bottle_sizes import KNOWN_ML, Packing

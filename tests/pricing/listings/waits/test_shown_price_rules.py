@@ -5,7 +5,7 @@ from decimal import Decimal
 import pytest
 
 from pricing.following.shops.woocommerce.terms import read_displayed_price
-from pricing.listings.shown_price_rules import ShopEvidence, pair_answer, pair_listed_price, settle_without_list
+from pricing.listings.waits.shown_price_rules import ShopEvidence, pair_answer, pair_listed_price, settle_without_list
 from pricing.names.listed import PricePair
 
 UNKNOWN = ShopEvidence()

@@ -22,8 +22,8 @@ PAUSE_PER_PAGE = timedelta(seconds=10)
 PRODUCTS_PER_PAGE = 100
 
 
-def has_list(merchant: Merchant) -> bool:
-    """Returns whether we follow the merchant's WooCommerce shop, and can expect its list."""
+def can_ask_for_products(merchant: Merchant) -> bool:
+    """Returns whether we follow the merchant's WooCommerce shop, and still read it."""
     return select_shops_with_list().filter(merchant=merchant, kind=Kind.WOOCOMMERCE).exists()
 
 

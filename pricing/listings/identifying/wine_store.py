@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
-from pricing.listings.known_wines import save_keys
-from pricing.listings.same_rows import Alias, AliasSource
-from pricing.listings.wines import publish_described
+from pricing.listings.identifying.known_wines import save_keys
+from pricing.listings.identifying.same_rows import Alias, AliasSource
+from pricing.listings.identifying.wines import publish_described
 from pricing.models import Listing, Wine, WineAlias
 from pricing.names import keys
 from pricing.names.listed import MatchedBy

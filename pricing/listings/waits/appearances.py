@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from pricing.listings import state
-from pricing.listings.shown_price_rules import is_same_or_taxed
+from pricing.listings.waits.shown_price_rules import is_same_or_taxed
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails
 

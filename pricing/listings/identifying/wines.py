@@ -6,8 +6,8 @@ from datetime import datetime
 from jobs import outbox
 from jobs.messages import NewMessage, new_event_id
 from pricing.events import WINE_DESCRIBED, WINE_REGROUPED
-from pricing.listings.families import place_in_families
-from pricing.listings.known_wines import refresh_keys
+from pricing.listings.identifying.families import place_in_families
+from pricing.listings.identifying.known_wines import refresh_keys
 from pricing.models import Wine
 from pricing.times import format_time
 

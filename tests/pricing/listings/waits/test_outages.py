@@ -14,7 +14,7 @@ from django.utils import timezone
 from alerts.services import AlertRequest, create_alert
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.woocommerce import single_products
-from pricing.listings import early_readings
+from pricing.listings.waits import early_readings
 from pricing.models import CatalogueSettings, Listing, ListWait, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes

@@ -1,4 +1,4 @@
-"""Keeps a webhook's doubted prices from its listings, and saves what else the webhook says of these products.
+"""Keeps a webhook's doubted prices from its listings, and lets the offers lapse that these put in doubt.
 
 Call these functions in a transaction. `listings` are the locked ones from before the webhook, by system ID.
 """
@@ -12,16 +12,17 @@ from datetime import datetime
 from django.db import transaction
 from django.db.models import Exists, F, OuterRef
 
-from pricing.listings import list_waits, removal, shown_price_rules, state
-from pricing.listings.appearances import Appearance
+from pricing.listings import removal, state
+from pricing.listings.waits import list_waits, shown_price_rules
+from pricing.listings.waits.appearances import Appearance
 from pricing.models import AnyOffer, Listing, ListWait, Merchant
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.price_rules import WineTerms
 
-OUTDATED_REASON = "changed by a webhook, but the shop does not answer"
+UNCONFIRMED_REASON = "changed by a webhook, but the shop does not answer"
 
 
-def hold(
+def keep_offers(
     merchant: Merchant, doubted: Sequence[ListedPrice], listings: Mapping[str, Listing], *, now: datetime
 ) -> list[ListedPrice]:
     """Keeps the offers of the products, and saves the webhook's time with their listings.
@@ -46,14 +47,14 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
     """
     for price in doubted:
         listing = Listing.objects.filter(merchant=merchant, source_id=price.source_id)
-        outdated = listing.exclude(quantity=price.quantity).exclude(counted_at__gt=price.occurred_at)
+        miscounted = listing.exclude(quantity=price.quantity).exclude(counted_at__gt=price.occurred_at)
         if list_waits.is_late(price, listings):
-            outdated = outdated.filter(quantity__gt=price.quantity or 0)
-        outdated.update(quantity=price.quantity, counted_at=price.occurred_at)
+            miscounted = miscounted.filter(quantity__gt=price.quantity or 0)
+        miscounted.update(quantity=price.quantity, counted_at=price.occurred_at)
 
 
 @transaction.atomic(savepoint=False)
-def lapse_outdated(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
+def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
     """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits.
 
     Without `wine_ids`, it looks at all its wines. An offer that is another product's stays for CACHE_TIME. It is still
@@ -65,28 +66,28 @@ def lapse_outdated(merchant: Merchant, wine_ids: Collection[str | None] | None =
         offered = offered.filter(wine__in=wine_ids)
     listings = list(offered.filter(system_id__in=waits.values("system_id")))
     by_system_id = list_waits.load(merchant, [listing.system_id for listing in listings])
-    outdated = [each for each in listings if _is_outdated(each, by_system_id.get(each.system_id))]
-    of_others = _find_offers_of_others(merchant, outdated)
+    unconfirmed = [each for each in listings if _may_be_false(each, by_system_id.get(each.system_id))]
+    of_others = _find_offers_of_others(merchant, unconfirmed)
 
     def is_spared(listing: Listing) -> bool:
         is_recent = now < by_system_id[listing.system_id].began_at + list_waits.CACHE_TIME
         return is_recent and (listing.wine_id, listing.terms) in of_others
 
-    removal.lapse(merchant, [each for each in outdated if not is_spared(each)], reason=OUTDATED_REASON, now=now)
+    removal.lapse(merchant, [each for each in unconfirmed if not is_spared(each)], reason=UNCONFIRMED_REASON, now=now)
 
 
-def _find_offers_of_others(merchant: Merchant, outdated: Sequence[Listing]) -> set[WineTerms]:
+def _find_offers_of_others(merchant: Merchant, unconfirmed: Sequence[Listing]) -> set[WineTerms]:
     """Returns the offers of the listings' wines that link to another product of the shop."""
     products = Listing.objects.filter(merchant=merchant, price__isnull=False).exclude(system_id="")
-    others = products.filter(wine__in=[each.wine_id for each in outdated])
-    others = others.exclude(url__in=[each.url for each in outdated])
+    others = products.filter(wine__in=[each.wine_id for each in unconfirmed])
+    others = others.exclude(url__in=[each.url for each in unconfirmed])
     offer = AnyOffer.objects.filter(
         merchant=merchant, wine=OuterRef("wine"), terms=OuterRef("terms"), url=OuterRef("url"), withdrawn_at=None
     )
     return set(others.filter(Exists(offer)).values_list("wine_id", "terms"))
 
 
-def _is_outdated(listing: Listing, wait: ListWait | None) -> bool:
+def _may_be_false(listing: Listing, wait: ListWait | None) -> bool:
     if wait is None:
         return False
     if listing.discounted_price not in (None, wait.discounted_price):  # its discount may have ended

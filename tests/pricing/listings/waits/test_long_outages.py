@@ -11,7 +11,7 @@ from django.utils import timezone
 from jobs.incidents.alarms import WARN
 from pricing.following.sources import services
 from pricing.freshness.missing_prices import find_missing_prices
-from pricing.listings import early_readings
+from pricing.listings.waits import early_readings
 from pricing.models import CatalogueSettings, FetchHost, Listing, ListWait, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple

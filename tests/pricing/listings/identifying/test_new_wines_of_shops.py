@@ -15,7 +15,7 @@ from jobs.models import LoggedMessage
 from pricing.catalogues import wine_tables
 from pricing.following.sources.preview import describe
 from pricing.following.sources.selectors import with_status
-from pricing.listings import identify
+from pricing.listings.identifying import identify
 from pricing.models import Listing, Merchant, Wine
 from pricing.tables.limits import UnreadableFileError
 from tests.helpers import cast

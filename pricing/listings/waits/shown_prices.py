@@ -15,8 +15,9 @@ from typing import NamedTuple
 from django.db.models import Count, F, Q
 
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
-from pricing.listings import early_readings, list_waits, shown_price_rules, state
-from pricing.listings.shown_price_rules import ShopEvidence
+from pricing.listings import state
+from pricing.listings.waits import early_readings, list_waits, shown_price_rules
+from pricing.listings.waits.shown_price_rules import ShopEvidence
 from pricing.models import Listing, Merchant
 from pricing.money.tax_rates import MIN_TAX_FACTOR, find_tax_factor
 from pricing.names.listed import ListedPrice, PricePair
@@ -25,17 +26,17 @@ from pricing.names.listed import ListedPrice, PricePair
 class SettledPrices(NamedTuple):
     """`doubted` are the prices that must not be recorded, as entered.
 
-    `has_list`: the shop's list is going to replace them.
+    `is_shop_asked`: we follow the shop, and its answer is going to replace them.
     """
 
     prices: list[ListedPrice]
     doubted: list[ListedPrice]
-    has_list: bool = False
+    is_shop_asked: bool = False
 
 
 def doubt_all(prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> SettledPrices:
     """Settles a webhook of a followed shop: each price is in doubt, and only the end of an offer counts."""
-    settled = SettledPrices([], [], has_list=True)
+    settled = SettledPrices([], [], is_shop_asked=True)
     for price in prices:
         _add_doubted(settled, price, listings.get(price.source_id))
     return settled
@@ -47,10 +48,10 @@ def settle_file(
     """Settles the rows of a shop's list, of its export, or of any other price list."""
     if not is_export:
         return SettledPrices(_pair_listed_prices(merchant, prices, listings), [])
-    if not early_readings.has_list(merchant):
+    if not early_readings.can_ask_for_products(merchant):
         return settle_without_list(merchant, prices, listings, is_export=True)
 
-    settled = SettledPrices([], [], has_list=True)
+    settled = SettledPrices([], [], is_shop_asked=True)
     for price in prices:
         listing = listings.get(price.source_id)
         if listing and _repeats_offer(price, listing):

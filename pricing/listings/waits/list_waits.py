@@ -1,38 +1,6 @@
-"""Decides about list waits: products that a webhook has changed, and that their followed shop's list has yet to show.
+"""Begins and ends list waits: products that a webhook has changed, and that their followed shop has yet to show.
 
-We ask a WooCommerce shop for the product after each webhook (product_requests.py). Shopify's webhooks have the prices
-of visitors, so we only read its list early if that lags (early_readings.py). Each product is in one of these states:
-
-none     It has no wait, so we believe the list.
-quiet    Its wait remembers what webhooks have replaced, so that a cached list cannot bring that back.
-urgent   The same, and we keep asking the shop until it answers.
-doubted  The same, and the wait holds WooCommerce's price. That is never published: it only tells us of a rise.
-
-The table has the state that follows each event:
-
-event                             what becomes of its price   none     quiet    urgent   doubted  function
---------------------------------  --------------------------  -------  -------  -------  -------  ---------------
-A webhook…
-  has WooCommerce's price         waits; the offer stays      doubted  doubted  doubted  doubted  begin
-  has Shopify's price, or none    recorded                    quiet    quiet    urgent   urgent   begin
-  leaves a variation to the list  the offer ends              urgent   urgent   urgent   urgent   begin
-  is older than the last list     dropped                     urgent   urgent   urgent   doubted  begin
-  is unused, as from a copy       dropped                     none     quiet    urgent   doubted  unused_webhooks.py
-  comes while we have no list     judged without a list       none     none     none     none     begin
-The list, or a product of it…
-  was read before the wait        dropped                     -        quiet    urgent   doubted  is_answer
-  lags behind the webhook         dropped                     -        urgent   urgent   doubted  is_answer
-  answers for the product alone   recorded                    -        quiet    quiet    quiet    finish_request
-  answers as a whole              recorded                    none     none     none     none     end_answered
-  is no longer read               dropped                     -        none     none     none     give_up
-An export…
-  repeats the price, or has none  recorded                    none     quiet    urgent   doubted  shown_prices.py
-  has another price               dropped                     none     quiet    urgent   doubted  shown_prices.py
-
-A list lags if it shows what a webhook has replaced, within CACHE_TIME of that webhook. Otherwise it answers, also by
-leaving the product out. Waits compare the shop's own prices, before a plugin's discount, but also remember a discount
-that an answer has ended. If a waiting price comes with another wine's name, the old offer ends. If it is higher, has
-new details or lacks the offer's discount, that offer lapses once the shop fails to answer (held_prices.py).
+`__init__.py` has an example, and the table of states that names these functions.
 
 Call the functions that write in a transaction. Lock order: listings → wines → waits → the shop's row.
 """
@@ -45,8 +13,9 @@ from decimal import Decimal
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
-from pricing.listings import early_readings, product_requests, shop_products, shown_price_rules, state
-from pricing.listings.appearances import NOT_ON_SALE, Appearance
+from pricing.listings import shop_products, state
+from pricing.listings.waits import early_readings, product_requests, shown_price_rules
+from pricing.listings.waits.appearances import NOT_ON_SALE, Appearance
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice, PricePair
 
@@ -236,7 +205,7 @@ def is_answer(wait: ListWait, listed: Appearance, *, read_at: datetime, is_whole
     return not any(Appearance.from_json(old).may_appear_as(listed) for old in earlier)
 
 
-def drop_lagging(merchant: Merchant, rows: Sequence[ListedPrice], *, read_at: datetime) -> list[ListedPrice]:
+def drop_lagging_answers(merchant: Merchant, rows: Sequence[ListedPrice], *, read_at: datetime) -> list[ListedPrice]:
     """Returns the rows of a request for products without those that are no answer to their waits."""
     waits = load(merchant, [row.system_id for row in rows])
     return [
@@ -292,15 +261,15 @@ def _quieten(wait: ListWait, listed: Appearance) -> None:
     wait.is_urgent = False
 
 
-def drop_outdated(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[ListedPrice]:
+def drop_lagging_rows(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[ListedPrice]:
     """Returns a file's rows without those that are no answer to their waits."""
     if not file.is_shop_list:
         return list(rows)
     own = {row.system_id: Appearance.of_price(row) for row in rows}
     with_discount = [row for row in rows if row.pair and row.pair.discounted]
     discounted = {row.system_id: Appearance.of_discount(row.listed, row.price) for row in with_discount}
-    outdated = _find_outdated(file, own) | _find_outdated(file, discounted)
-    return [row for row in rows if row.system_id not in outdated]
+    lagging = _find_lagging(file, own) | _find_lagging(file, discounted)
+    return [row for row in rows if row.system_id not in lagging]
 
 
 def drop_awaited(file: CatalogueFile, missing: Sequence[str]) -> list[str]:
@@ -309,17 +278,17 @@ def drop_awaited(file: CatalogueFile, missing: Sequence[str]) -> list[str]:
         return list(missing)
     listings = state.locking_rows().filter(merchant=file.merchant_id, source_id__any_of=missing)
     system_ids = {listing.source_id: listing.system_id for listing in listings}
-    outdated = _find_outdated(file, dict.fromkeys(system_ids.values(), NOT_ON_SALE))
-    return [source_id for source_id in missing if system_ids.get(source_id) not in outdated]
+    lagging = _find_lagging(file, dict.fromkeys(system_ids.values(), NOT_ON_SALE))
+    return [source_id for source_id in missing if system_ids.get(source_id) not in lagging]
 
 
-def _find_outdated(file: CatalogueFile, listed: Mapping[str, Appearance]) -> set[str]:
+def _find_lagging(file: CatalogueFile, listed: Mapping[str, Appearance]) -> set[str]:
     waits = load(file.merchant, listed).values()
     return {wait.system_id for wait in waits if not is_answer(wait, listed[wait.system_id], read_at=file.as_of)}
 
 
 def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
-    """Ends the waits of the rows that `drop_outdated` has let through, unless their listings have newer data."""
+    """Ends the waits of the rows that `drop_lagging_rows` has let through, unless their listings have newer data."""
     if file.is_shop_list:
         recorded = [row.system_id for row in rows if row.system_id and not is_late(row, listings)]
         _select(file.merchant, recorded).filter(began_at__lte=file.as_of).delete()
@@ -366,7 +335,7 @@ def select_shops_to_ask_again() -> QuerySet[Merchant]:
 
 def ask_again(merchant: Merchant, *, now: datetime) -> None:
     """Asks the shop for the products of its urgent waits. Of Shopify, we can only read the whole list."""
-    if not early_readings.has_list(merchant):
+    if not early_readings.can_ask_for_products(merchant):
         early_readings.ask_for_list(merchant, now=now)
         return
     unasked = ListWait.objects.filter(merchant=merchant, is_urgent=True, asked_at=None)

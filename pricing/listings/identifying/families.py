@@ -8,7 +8,7 @@ from collections.abc import Collection
 from django.db.models import Exists, OuterRef, Q
 
 from jobs.lib.database import execute
-from pricing.listings.known_wines import KnownWines
+from pricing.listings.identifying.known_wines import KnownWines
 from pricing.models import IN_CATALOGUE, Listing, Wine
 from pricing.names import keys
 from pricing.names.families import Family, NewFamilies, find_family
