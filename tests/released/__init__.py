@@ -17,6 +17,7 @@ RELEASES = [
     "dd5524d2",
     "39240695",
     "1ba2d2e0",
+    "d84541d0",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

@@ -12,6 +12,7 @@ import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from io import StringIO
+from pathlib import Path
 from types import ModuleType, SimpleNamespace
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -61,7 +62,7 @@ from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
 from tests.helpers.catalogues.stages import OneAfterTheOther
 from tests.helpers.model_shops.woocommerce import LIST
-from tests.helpers.pictures.shop import Shop
+from tests.helpers.pictures.shop import Answer, Shop
 from tests.helpers.released.upgraded_site import ALICE, PERSON, send_price, set_clock
 from tests.helpers.sources.servers import site
 from tests.released import HERE, RELEASES, dumps, schema
@@ -83,6 +84,7 @@ JONAS = "jonas@mailbox.example"
 MEI = "mei@mailbox.example"
 NOOR = "noor@mailbox.example"
 THABO = "thabo@mailbox.example"
+YUSUF = "yusuf@mailbox.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
@@ -191,15 +193,16 @@ def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, re
         Listing.objects.exclude(wine=None).exclude(title__regex="In Bond|Duty Paid").values_list("pk", "wine")
     )
     readable = Listing.objects.exclude(title__endswith="Jeroboam")  # that can be three litres or more
-    drafts = Listing.objects.filter(wine=None, title__endswith="(Copy)").in_bulk()
-    waiting = list(readable.filter(wine=None, set_aside_at=None).exclude(pk__in=drafts).values_list("pk", flat=True))
+    # A draft, and a row whose price may be for one bottle or for the case.
+    held = Listing.objects.filter(wine=None, title__regex=r"\((Copy|OWC 6)\)$").in_bulk()
+    waiting = list(readable.filter(wine=None, set_aside_at=None).exclude(pk__in=held).values_list("pk", flat=True))
     assert bool(waiting) == (request.node.callspec.params["upgraded"] == "beb14174")
     run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
     load_schedule()["match-listings"].handler(run)
     assert names <= set(Wine.objects.values_list("pk", "name"))
     assert matched <= set(Listing.objects.values_list("pk", "wine"))
     assert Listing.objects.filter(pk__in=waiting, wine__offers__merchant=F("merchant")).count() == len(waiting)
-    assert not Listing.objects.filter(pk__in=drafts).exclude(wine=None).exists()
+    assert not Listing.objects.filter(pk__in=held).exclude(wine=None).exists()
     assert not Wine.objects.filter(keys_version=0).exists()
 
 
@@ -930,3 +933,38 @@ def test_its_summaries_have_the_news_that_waited_and_that_of_a_paused_alert_once
     while run_pending("alert-matching", "found-wines", "notification-delivery", delayed=True):
         pass
     assert read_summary(day=6) == ["$45"]
+
+
+@pytest.mark.parametrize("upgraded", ["d84541d0"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_two_waiting_products_give_no_email_while_their_shop_fails(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 2
+    assert collect_emails() == [(CHARLIE, "$66")]
+
+
+@pytest.mark.parametrize("upgraded", ["d84541d0"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_two_waiting_products_are_online_once_their_shop_answers(upgraded: Values, quayside: Shop) -> None:
+    products = json.dumps([listed_product(702, 54), listed_product(703, 48)]).encode()
+
+    def answer_for_products(path: str) -> Answer:
+        if path.endswith(",702,703"):
+            return Answer(products, headers={"X-WP-TotalPages": "1"})
+        return Answer(status=404)
+
+    quayside.otherwise = answer_for_products
+
+    assert collect_emails() == [(CHARLIE, "$66"), (THABO, "$48")]
+    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8169", withdrawn_at=None)
+    assert sorted(offers.values_list("price_usd", flat=True)) == [42, 48, 54]
+
+
+@pytest.mark.parametrize("upgraded", ["d84541d0"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_expired_alert_stays_silent_when_a_later_list_meets_it(upgraded: Values, tmp_path: Path) -> None:
+    collect_emails()
+    price_list = tmp_path / "prices.csv"
+    price_list.write_text("id,title,price,currency\nB0,Domaine Beldanet Morgon 2022,17.00,USD\n")
+    call_command("import_catalogue", "mch_1902", str(price_list), stdout=StringIO())
+
+    assert collect_emails() == [(YUSUF, "$17")]

@@ -278,13 +278,8 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column products_due_at of pricing_pricesource. "
-        "This code does not know the column products_paced_until of pricing_pricesource. "
-        "This code does not know the column asked_at of pricing_listwait. "
-        "This code does not know the column discounted_price of pricing_listwait. "
-        "This code does not know the column has_new_details of pricing_listwait. "
-        "This code does not know the column outdated of pricing_listwait.",
+        # It lacks nothing, and would only warn of columns that were added since.
+        "all tables and columns exist",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
@@ -305,22 +300,22 @@ from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
-WINES = ("wn_60ab7386393d", "wn_45a22890e97e", "wn_f04ef0ce00b8")
+WINES = ("wn_bc0ab5e2acef", "wn_6738482b8dcc", "wn_76141a3b1f14")
 
 def watch():
     Alert.objects.filter(wine__in=WINES).delete()
     now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(46), "currency": "USD"}
     bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
-    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("mirandel")), now=now)
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("cortanne")), now=now)
     wine = Wine.objects.get(pk=WINES[1])
     create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1801")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1902")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1801")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1902")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
@@ -334,7 +329,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Lestrac" in email.body for email in mail.outbox)
+    assert not any("Daldanet" in email.body for email in mail.outbox)
 """
 
 
