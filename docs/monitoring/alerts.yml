@@ -174,6 +174,12 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/dead-letters.md
+      - alert: ClockWasAhead
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="clock-was-ahead"})'
+        labels: {severity: page}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/clock-was-ahead.md
       - alert: SlotUnnoticed
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="slot-unnoticed"})'
         labels: {severity: page}

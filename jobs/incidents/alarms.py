@@ -193,6 +193,16 @@ JOB_ALARMS = {
     ),
     "job-slow": Alarm("The job {subject} is slow", WARN, "nightly-job-late", symptom_of=("job-stuck", "job-overdue")),
 }
+CLOCK_WAS_AHEAD = "clock-was-ahead"
+CLOCK_ALARMS = {
+    # It waits, because a computer may fall asleep between reading the time and reading the jobs.
+    CLOCK_WAS_AHEAD: Alarm(
+        "The clock was set back, and scheduled jobs have stopped",
+        PAGE,
+        "clock-was-ahead",
+        opens_after="ALARM_OPENS_AFTER",
+    ),
+}
 DATABASE_ALARMS = {
     DATABASE_UNAVAILABLE: Alarm("The database is unavailable", PAGE, "postgres-failover"),
     "connections-short": Alarm(
@@ -214,6 +224,7 @@ ALARMS = (
     | QUEUE_ALARMS
     | ROUTE_ALARMS
     | DEAD_LETTER_ALARMS
+    | CLOCK_ALARMS
     | JOB_ALARMS
 )
 

@@ -60,6 +60,7 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
             heartbeat=job.heartbeat,
             time_limit=job.time_limit,
             first_seen_at=row.first_seen_at,
+            planned_until=row.noted_until,
             paused_at=row.paused_at,
             ran_at=row.ran_at,
             running=running if row.running_slot else None,

@@ -28,6 +28,7 @@ from jobs.incidents.alarms import (
     ALARMS,
     BREAKER_ALARMS,
     CHECK_ALARMS,
+    CLOCK_ALARMS,
     DATABASE_ALARMS,
     DEAD_LETTER_ALARMS,
     JOB_ALARMS,
@@ -225,7 +226,7 @@ def run_health_checks(now: datetime, checks: list[HealthCheck] | None = None) ->
 
 def health_checks() -> list[HealthCheck]:
     return [
-        HealthCheck(JOB_ALARMS, _check_jobs),
+        HealthCheck(JOB_ALARMS | CLOCK_ALARMS, _check_jobs),
         HealthCheck(PROCESS_ALARMS, _check_processes),
         HealthCheck(DEAD_LETTER_ALARMS, _check_dead_letters),
         HealthCheck(BREAKER_ALARMS, _check_providers),
@@ -242,7 +243,9 @@ def _check_providers(now: datetime) -> Iterable[Condition]:
 
 
 def _check_jobs(now: datetime) -> Iterable[Condition]:
-    for facts in read_job_facts(load_schedule().values(), now):
+    jobs = list(read_job_facts(load_schedule().values(), now))
+    yield from rules.check_clock(jobs, now)
+    for facts in jobs:
         yield from rules.check_job(facts, now, settings)
 
 

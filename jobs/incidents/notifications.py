@@ -17,10 +17,12 @@ from django.db.models.functions import Now
 
 from jobs.conf import settings
 from jobs.downtime import SITE_WAS_OFF
+from jobs.downtime.periods import Downtimes
 from jobs.downtime.running_time import read_downtimes
 from jobs.email.provider import create_backend
 from jobs.hooks import load_declaration
 from jobs.incidents.emails import compose_email
+from jobs.incidents.rules import CLOCK_TOLERANCE
 from jobs.incidents.webhook import post_webhook
 from jobs.lib.database import in_transaction, time_limited
 from jobs.lib.logs import Logger
@@ -72,7 +74,8 @@ def remind(incident: Incident, now: datetime) -> None:
     if incident.severity != Incident.Severity.PAGE or incident.acknowledged_at or incident.cause_id:
         return
     assert incident.opened_at
-    downtimes = read_downtimes()
+    # A clock that was ahead leaves a downtime that lasts into the future, in which the site runs after all.
+    downtimes = Downtimes((since, until) for since, until in read_downtimes().periods if until < now + CLOCK_TOLERANCE)
     age = downtimes.running_time(incident.opened_at, now)
     if age < settings.INCIDENT_REMINDER_AFTER:
         return

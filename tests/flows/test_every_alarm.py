@@ -213,6 +213,14 @@ def the_scheduler_runs_old_code(site, request):
     site.run_for(20 * MINUTE, 10 * MINUTE)
 
 
+@opens("clock-was-ahead")
+def the_clock_is_a_day_ahead_and_is_corrected(site, request):
+    site.move_clock(DAY)
+    site.step()
+    site.move_clock(-DAY)
+    site.run_for(3 * MINUTE, MINUTE)
+
+
 @opens("job-overdue")
 def the_valuation_stays_paused(site, request):
     control.pause(job="value-cellars")

@@ -15,9 +15,10 @@ from jobs.incidents.rules.lifecycle import IncidentStep, next_step
 from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes, describe_downtime
 from jobs.incidents.rules.providers import RejectedMessages, check_breakers
 from jobs.incidents.rules.queue import check_arrivals, check_queue, check_routes, check_unsubscribed_types
-from jobs.incidents.rules.schedule import JobFacts, RunFacts, check_job
+from jobs.incidents.rules.schedule import CLOCK_TOLERANCE, JobFacts, RunFacts, check_clock, check_job
 
 __all__ = [
+    "CLOCK_TOLERANCE",
     "WORKER_SILENT_AFTER",
     "Downtimes",
     "IncidentStep",
@@ -27,6 +28,7 @@ __all__ = [
     "WaitingDeadLetters",
     "check_arrivals",
     "check_breakers",
+    "check_clock",
     "check_coverage",
     "check_database",
     "check_dead_letters",

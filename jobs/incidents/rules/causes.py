@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeVar
 
 from jobs.downtime import DATABASE_UNAVAILABLE, SITE_WAS_OFF
-from jobs.incidents.alarms import DATABASE_ALARMS, Alarm, Condition, Severity
+from jobs.incidents.alarms import CLOCK_WAS_AHEAD, DATABASE_ALARMS, Alarm, Condition, Severity
 
 if TYPE_CHECKING:
     from jobs.models import Incident
@@ -29,6 +29,8 @@ def find_cause(found: Condition, others: Iterable[Problem], alarms: Mapping[str,
 def _explains(other: Condition | Incident, found: Condition, alarms: Mapping[str, Alarm]) -> bool:
     if (other.alarm, other.subject) == (found.alarm, found.subject):
         return False
+    if found.alarm == CLOCK_WAS_AHEAD:
+        return False  # an outage that was noted by the wrong clock stays open until that time
     if other.alarm == SITE_WAS_OFF:
         return _follows_from_downtime(found, alarms.get(found.alarm))
     if other.severity != Severity.PAGE and found.severity == Severity.PAGE:

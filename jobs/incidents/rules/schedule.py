@@ -1,18 +1,20 @@
 """Checks each scheduled job's heartbeat, and finds jobs that are failing, stuck or slow.
 
 A job's heartbeat is its latest completed run. If that is older than the job's limit (`Job.heartbeat`), the alarm
-`job-overdue` opens. So a job that never starts is noticed too, although it reports no error.
+`job-overdue` opens. So a job that never starts is noticed too, although it reports no error. A time in the future
+would pass for a heartbeat, so it opens `clock-was-ahead`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
-from jobs.incidents.alarms import SCHEDULER, Condition, condition
+from jobs.incidents.alarms import CLOCK_WAS_AHEAD, SCHEDULER, Condition, condition
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span, utc
 from jobs.slots import SlotOrigin, SlotOutcome
 
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
 
 MIN_RUNS = 5  # fewer runs have no usual duration
 MORE_WORK = 2  # a run that has done more than this many times the usual work may take longer
+CLOCK_TOLERANCE = timedelta(minutes=15)  # after a smaller correction of the clock, jobs soon go on by themselves
 
 
 @dataclass(frozen=True)
@@ -47,6 +50,7 @@ class JobFacts:
     heartbeat: timedelta  # the longest time that may pass without a completed run
     time_limit: timedelta
     first_seen_at: datetime
+    planned_until: datetime  # the scheduler plans only later slots
     paused_at: datetime | None
     ran_at: datetime | None  # when a run last completed
     running: RunFacts | None
@@ -59,6 +63,18 @@ class JobFacts:
     task_id: str = ""  # the task that `running` waits for
     usual_done: int = 0  # the median progress that the runs before `last` reported
     downtimes: Downtimes = NO_DOWNTIMES
+
+
+def check_clock(jobs: Iterable[JobFacts], now: datetime) -> Iterator[Condition]:
+    """Yields one condition for all jobs that were planned or have completed at a time that is still to come."""
+    noted_times = [max(job.planned_until, job.ran_at or job.planned_until) for job in jobs]
+    future_times = [time for time in noted_times if time > now + CLOCK_TOLERANCE]
+    if future_times:
+        summary = (
+            f"The database's clock shows {utc(now)}, but it has already shown {utc(max(future_times))}."
+            f" Until then, {count_of(len(future_times), 'scheduled job')} may not run."
+        )
+        yield condition(CLOCK_WAS_AHEAD, "clock", summary)
 
 
 def check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator[Condition]:

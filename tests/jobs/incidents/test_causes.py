@@ -129,6 +129,13 @@ def test_a_missing_scheduler_explains_every_job_that_does_not_run() -> None:
         assert find_cause(condition(alarm, "nightly", "…", depends_on=on_scheduler), [silent], ALARMS) is silent, alarm
 
 
+@pytest.mark.parametrize("outage", ["database-away", "site-was-off"])
+def test_no_outage_hides_that_the_clock_was_ahead(outage: str) -> None:
+    others = [condition(outage, "site", "…")]
+    assert find_cause(condition("job-overdue", "nightly", "…"), others, ALARMS)
+    assert find_cause(condition("clock-was-ahead", "clock", "…"), others, ALARMS) is None
+
+
 @pytest.mark.slow
 def test_the_broken_feed_of_one_merchant_is_one_alarm_for_all_subscriptions(site: WatchedSite) -> None:
     for subscription in ("history", "matching", "search"):

@@ -1,6 +1,7 @@
 """Alarms from the database's facts to incidents, told once; and what one judge's failure does to the others."""
 
 import threading
+from datetime import datetime
 from typing import Any
 
 import pytest
@@ -54,26 +55,30 @@ def test_a_nightly_job_not_completed_for_26_hours_is_an_incident_until_it_comple
         monitor, "last_heartbeats", lambda: dict.fromkeys(("scheduler", "watchman", "worker"), T + 40 * DAY)
     )
     known_since("nightly", T)
-    store.save_planned_slots("nightly", [], until=T + 40 * DAY)
-    monitor.evaluate(T + 26 * HOUR)
+
+    def evaluate(now: datetime) -> None:
+        store.save_planned_slots("nightly", [], until=now)
+        monitor.evaluate(now)
+
+    evaluate(T + 26 * HOUR)
     assert opened() == []
-    monitor.evaluate(T + 26 * HOUR + MINUTE)
-    monitor.evaluate(T + 27 * HOUR)
+    evaluate(T + 26 * HOUR + MINUTE)
+    evaluate(T + 27 * HOUR)
     assert opened() == [("job-overdue", "nightly", "open")]
     incident = Incident.objects.get()
     assert incident.summary == "The job has not completed once in 27 h. The limit is 26 h."
     assert incidents_store.acknowledge(incident_id=incident.pk, by="charlie")
     assert not incidents_store.acknowledge(incident_id=incident.pk, by="dora"), "somebody has"
-    monitor.evaluate(T + 28 * HOUR - MINUTE)
+    evaluate(T + 28 * HOUR - MINUTE)
     claimed = store.claim_requested_run(job, T, owner="o", by="x")
     assert claimed
     store.finish(claimed, SlotOutcome.RAN)
     JobRun.objects.update(ended_at=T + 28 * HOUR)
-    monitor.evaluate(T + 28 * HOUR + MINUTE)
+    evaluate(T + 28 * HOUR + MINUTE)
     assert opened() == [("job-overdue", "nightly", "acknowledged")], "not closed before it stays away"
-    monitor.evaluate(T + 28 * HOUR + 6 * MINUTE)
+    evaluate(T + 28 * HOUR + 6 * MINUTE)
     assert opened() == [("job-overdue", "nightly", "closed")]
-    monitor.evaluate(T + 60 * HOUR)
+    evaluate(T + 60 * HOUR)
     assert opened() == [("job-overdue", "nightly", "closed"), ("job-overdue", "nightly", "open")], "a new one"
 
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 from typing import Any
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -40,6 +41,25 @@ LIMITS: Any = SimpleNamespace(
     MAX_NOTIFY_QUEUE_SHARE=0.25,
     MAX_CONNECTIONS_SHARE=0.85,
 )
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_found"),
+    [
+        ({}, False),
+        ({"ran_at": None}, False),
+        ({"planned_until": NOW + 15 * M, "ran_at": NOW + 15 * M}, False),
+        ({"planned_until": NOW.astimezone(ZoneInfo("Pacific/Kiritimati"))}, False),
+        ({"lock_expires_at": NOW + D, "excused_until": NOW + D}, False),
+        ({"planned_until": NOW + 15 * M + S}, True),
+        ({"planned_until": NOW + 30 * D, "ran_at": None}, True),
+        ({"planned_until": NOW + 30 * D, "paused_at": NOW - D}, True),
+        ({"ran_at": NOW + 30 * D}, True),  # it was run by hand, and that would pass for its heartbeat
+    ],
+)
+def test_a_time_that_is_still_to_come_shows_a_wrong_clock(changes: dict[str, Any], is_found: bool) -> None:
+    found = rules.check_clock([WELL, replace(WELL, **changes)], NOW)
+    assert [(each.alarm, each.severity) for each in found] == [("clock-was-ahead", "page")] * is_found
 
 
 def running(age: timedelta, lock: timedelta = M, done: int | None = None) -> dict[str, Any]:

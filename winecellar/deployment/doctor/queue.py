@@ -7,6 +7,9 @@ from collections.abc import Iterator
 from django.conf import settings
 from django.db.models import Max, Min, Q
 
+from jobs.incidents.job_facts import read_job_facts
+from jobs.incidents.rules import check_clock
+from jobs.incidents.runbooks import runbook_path
 from jobs.incidents.selectors import open_incidents
 from jobs.lib import database
 from jobs.models import Delivery, Process, ScheduledJob, Subscription
@@ -87,7 +90,11 @@ def check_processes() -> Iterator[Finding]:
     may_be_done = [job.name for job in load_schedule().values() if job.until_done]
     rows = ScheduledJob.objects.filter(Q(retired_at=None) | Q(name__in=may_be_done))
     known = set(rows.values_list("name", flat=True))
-    if jobs != known:
+    wrong_clock = next(check_clock(read_job_facts(load_schedule().values(), now), now), None)
+    if wrong_clock:
+        message = f"{wrong_clock.alarm}: {wrong_clock.summary}"
+        yield fail("schedule", message, f"Follow {runbook_path(wrong_clock.alarm)}.")
+    elif jobs != known:
         differ = ", ".join(sorted(jobs ^ known))
         message = f"Scheduled jobs in the database differ from the code, and do not run as declared: {differ}."
         yield fail("schedule", message, "Run manage.py migrate.")

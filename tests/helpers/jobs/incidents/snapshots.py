@@ -21,6 +21,7 @@ WELL = JobFacts(
     heartbeat=26 * H,
     time_limit=H,
     first_seen_at=NOW - 90 * D,
+    planned_until=NOW - 3 * H,
     paused_at=None,
     ran_at=NOW - 3 * H,
     running=None,
