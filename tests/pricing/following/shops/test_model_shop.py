@@ -116,12 +116,13 @@ class RandomMerchant:
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
-        self._await_false_rise()
+        if self.set_up.ignores_include or way == self.with_failure:
+            self._await_false_rise()
         return f"{action.__name__} {variant.id} {way.__name__} {account}"
 
     def _await_false_rise(self):
-        """Cron's price looks like a rise. If the shop ignores `include`, that hides the offer for 15 minutes."""
-        if self.set_up.ignores_include and self.shop.visitors_factor != 1 and not self.is_unreported:
+        """Cron's price looks like a rise. If our request then fails, that hides the offer for 15 minutes."""
+        if self.shop.visitors_factor != 1 and not self.is_unreported:
             assert self.shop.offers().items() <= self.shop.best_prices().items()
             self.shop.pass_minutes(15)
 
