@@ -25,6 +25,7 @@ def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -
 
     list_waits.finish_request(merchant, answer.asked, rows=answer.prices, listings=listings, read_at=answer.read_at)
     if _lacks_offer(merchant, answer):
+        early_readings.forget_failed_reading(merchant)
         early_readings.ask_for_list(merchant, now=now)
 
 

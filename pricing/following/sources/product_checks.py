@@ -29,8 +29,8 @@ from pricing.tables.limits import UnreadableFileError
 log = structlog.get_logger(__name__)
 FIRST_RETRY_DELAY = timedelta(seconds=15)
 RETRY_FOR = timedelta(minutes=2)  # then we try the whole list too, whose failures operators see
-# A shop that refuses both is asked after each webhook for this long, and then for its list and its products in turn.
-ASK_AT_ONCE_FOR = timedelta(minutes=10)
+# If both have failed for this long, we ask for the list and for the products in turn, since either may work first.
+TAKE_TURNS_AFTER = timedelta(minutes=10)
 TURN = timedelta(minutes=8)  # a refused list takes two requests
 
 
@@ -53,7 +53,6 @@ def check_products(source_id: int) -> None:
         answer = single_products.read(source, downloader, [wait.system_id for wait in waits])
     except (FetchError, HostBusyError, NoPriceListError, UnreadableFileError) as error:
         log.info("source.products_failed", source=source.pk, reason=str(error))
-        shorten_pause(urlsplit(source.url))  # so that the list gets its turn
         _handle_failure(source, merchant, error, requests=downloader.requests)
         return
 
@@ -80,13 +79,13 @@ def _handle_failure(source: PriceSource, merchant: Merchant, error: Exception, *
 
     waited = now - (source.unanswered_since or now)
     delay = _find_retry_delay(error, waited)
-    if delay is not None:
+    if source.error and waited > TAKE_TURNS_AFTER and not isinstance(error, HostBusyError):
+        publish([services.check_command(source)], delay=TURN)
+        product_requests.continue_asking(merchant, now=now, delay=2 * TURN)
+    elif delay is not None:
         if delay > RETRY_FOR:
             early_readings.ask_for_list(merchant, now=now)
         product_requests.continue_asking(merchant, now=now, delay=min(delay, LONGEST_URGENT_PAUSE))
-    elif source.error and waited > ASK_AT_ONCE_FOR:
-        publish([services.check_command(source)], delay=TURN)
-        product_requests.continue_asking(merchant, now=now, delay=2 * TURN)
     else:
         # Such a shop is read whole after each webhook, so its pages count towards the pace, once for each reading.
         if not (source.error or early_readings.has_asked_since_last_check(source)):

@@ -15,6 +15,7 @@ from django.db.models import Exists, F, OuterRef
 from pricing.listings import removal, state
 from pricing.listings.waits import list_waits, shown_price_rules
 from pricing.listings.waits.appearances import Appearance
+from pricing.listings.waits.early_readings import can_ask_for_products
 from pricing.models import AnyOffer, Listing, ListWait, Merchant
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.price_rules import WineTerms
@@ -57,8 +58,8 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
 def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
     """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits.
 
-    Without `wine_ids`, it looks at all its wines. An offer that is another product's stays for CACHE_TIME. It is still
-    true, and until then no answer with the old price could bring it back.
+    Without `wine_ids`, it looks at all its wines. While we ask the shop, an offer that is another product's stays for
+    CACHE_TIME. It is still true, and until then no answer with the old price could bring it back.
     """
     waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
     offered = state.locking_rows().filter(merchant=merchant, price__isnull=False)
@@ -67,7 +68,7 @@ def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | Non
     listings = list(offered.filter(system_id__in=waits.values("system_id")))
     by_system_id = list_waits.load(merchant, [listing.system_id for listing in listings])
     unconfirmed = [each for each in listings if _may_be_false(each, by_system_id.get(each.system_id))]
-    of_others = _find_offers_of_others(merchant, unconfirmed)
+    of_others = _find_offers_of_others(merchant, unconfirmed) if can_ask_for_products(merchant) else set()
 
     def is_spared(listing: Listing) -> bool:
         is_recent = now < by_system_id[listing.system_id].began_at + list_waits.CACHE_TIME

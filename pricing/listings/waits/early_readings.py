@@ -44,6 +44,11 @@ def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
         _queue_reading(source, now)
 
 
+def forget_failed_reading(merchant: Merchant) -> None:
+    """Lets `ask_for_list` queue another reading, if the one that we have asked for has failed."""
+    PriceSource.shops.filter(merchant=merchant, resumes_at=None, asked_at__lt=F("checked_at")).update(asked_at=None)
+
+
 def is_list_owed(source: PriceSource) -> bool:
     """Returns whether we have asked for the shop's list, and have not read it since."""
     return PriceSource.objects.filter(pk=source.pk, asked_at__isnull=False).exists()

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from decimal import Decimal
 
-from django.db.models import Exists, F, OuterRef, Q, QuerySet
+from django.db.models import Exists, OuterRef, Q, QuerySet
 
 from pricing.listings import shop_products, state
 from pricing.listings.waits import early_readings, product_requests, shown_price_rules
@@ -322,6 +322,7 @@ def select_shops_to_give_up() -> QuerySet[Merchant]:
 def give_up(merchant: Merchant) -> None:
     """Ends all waits of a merchant, without publishing their prices."""
     ListWait.objects.filter(merchant=merchant).delete()
+    PriceSource.shops.filter(merchant=merchant).update(unanswered_since=None)
 
 
 def select_shops_to_ask_again() -> QuerySet[Merchant]:
@@ -342,24 +343,6 @@ def ask_again(merchant: Merchant, *, now: datetime) -> None:
     system_ids = unasked.select_for_update(skip_locked=True).values_list("system_id", flat=True)
     _select(merchant, system_ids).update(asked_at=now)
     product_requests.ask(merchant, now=now)
-
-
-def adopt_stored_doubts(source: PriceSource) -> None:
-    """Gives waits to the doubts that are stored only as an entered price that is neither shown nor on offer."""
-    if source.merchant is None or source.asked_at is None:
-        return
-    unshown = state.locking_rows().filter(merchant=source.merchant, shown_price=None, price__isnull=False)
-    listings = list(unshown.filter(entered_price__isnull=False).exclude(entered_price=F("price")))
-    waits = []
-    for listing in listings:
-        wait = ListWait(merchant=source.merchant, system_id=listing.system_id, began_at=source.asked_at)
-        wait.replaced = [Appearance.of_listing(listing).as_json()]
-        wait.entered_price = listing.entered_price
-        wait.is_urgent = True
-        waits.append(wait)
-        listing.entered_price, listing.shown_price = None, listing.price
-    state.save(listings)
-    ListWait.objects.bulk_create(waits, ignore_conflicts=True)
 
 
 def _select(merchant: Merchant, system_ids: Iterable[str]) -> QuerySet[ListWait]:

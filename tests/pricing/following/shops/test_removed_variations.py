@@ -72,6 +72,13 @@ def test_an_unchanged_list_completes_what_an_earlier_release_has_stored(shop, st
     save_product(shop, remove_the_last)
 
 
+def test_a_webhook_that_names_its_variations_in_another_form_ends_none(shop):
+    product = shop.products[0]
+    variable = {"id": product.id, "type": "variable", "variations": [{"id": 21}, {"id": 22}]}
+    shop.send("product.updated", shop.document(product, product.variants[0]) | variable)
+    assert shop.offers() == shop.best_prices()
+
+
 def test_a_list_keeps_the_prices_that_are_stored_with_a_product(shop):
     VariableProduct.objects.update(variations={"woocommerce/21": "63.00"}, is_sold=False)
     shop.check()

@@ -11,7 +11,7 @@ from jobs.testing import published
 from pricing.events import CHECK_SOURCE
 from pricing.feeds import arrivals
 from pricing.following.sources import services
-from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Merchant, PriceSource
+from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Merchant
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.shopify import ShopifyShop
@@ -136,14 +136,11 @@ def test_a_complete_list_ends_an_offer_that_has_outlived_its_listing_but_none_fr
     assert shop.offers() == {ShopWine(1, year=2020): 30, ShopWine(9): 50}
 
 
-def test_a_doubt_that_is_stored_without_a_wait_gets_its_answer(site):
+def test_a_doubt_that_is_stored_without_a_wait_is_settled_by_the_next_list(site):
     shop = followed(site, wine := simple(11, 1, 45), tax_factor="1.2")
-    with shop.cached_list():
-        wine.variants[0].regular = Decimal(35)
-        Listing.objects.update(entered_price=35, shown_price=None, price_digest=None)
-        PriceSource.objects.update(asked_at=timezone.now() - timedelta(minutes=1))
-        shop.check()
-    shop.pass_minutes(5)
+    wine.variants[0].regular = Decimal(35)
+    Listing.objects.update(entered_price=35, shown_price=None, price_digest=None)
+    shop.check()
     assert shop.offers() == {BOTTLE: 42}
 
 

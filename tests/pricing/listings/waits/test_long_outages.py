@@ -9,6 +9,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from jobs.incidents.alarms import WARN
+from pricing.following.shops.woocommerce.uncached import FAILURES_BEFORE_DOUBT
 from pricing.following.sources import services
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.listings.waits import early_readings
@@ -82,10 +83,11 @@ def test_a_failing_shop_is_asked_every_ten_minutes_and_15_times_an_hour_at_most_
 
 
 @pytest.mark.cases(2)
-@pytest.mark.parametrize("minutes", [12, 20, 28])
-@pytest.mark.parametrize("failure", ["403", "502"])
-def test_one_webhook_is_enough_and_a_shop_that_refuses_single_products_is_read_whole(shop, failure, minutes):
-    shop.site.in_front = lambda path: Answer(status=403) if "include=" in path else shop.site.answer(path)
+@pytest.mark.parametrize("minutes", [12, 20, 125])
+@pytest.mark.parametrize("failure", ["403", "502", "429"])
+@pytest.mark.parametrize("status", [403, 500])
+def test_one_webhook_is_enough_and_a_shop_that_fails_for_single_products_is_read_whole(shop, failure, minutes, status):
+    shop.site.in_front = lambda path: Answer(status=status) if "include=" in path else shop.site.answer(path)
     with shop.outage(FAILURES[failure]):
         reprice(shop, 35)
         assert find_longest_gap(count_requests(shop, minutes)) < 10
@@ -93,13 +95,25 @@ def test_one_webhook_is_enough_and_a_shop_that_refuses_single_products_is_read_w
     assert shop.offers()[BOTTLE] == 35
 
 
-def test_the_list_gets_its_turn_if_the_shop_fails_only_for_single_products(shop):
-    shop.site.in_front = lambda path: Answer(status=502) if "include=" in path else shop.site.answer(path)
+def test_we_do_not_ask_for_the_address_that_a_cache_may_have_while_the_shop_is_down(shop):
     with shop.outage(FAILURES["502"]):
-        reprice(shop, 35)
-        count_requests(shop, 10)
-    count_requests(shop, 30)
-    assert shop.offers()[BOTTLE] == 35
+        reprice(shop, 45)
+        count_requests(shop, 45)
+    assert shop.source.failures > FAILURES_BEFORE_DOUBT
+    assert all("&_=" in path or "include=" in path for path, _ in shop.site.requests if "/wc/store/" in path)
+
+
+def test_a_product_that_the_answer_lacks_makes_us_try_a_failed_list_again(shop):
+    shop.products += [simple(13, 3, 50), simple(14, 4, 50)]
+    shop.check()
+    with shop.outage(FAILURES["403"]):
+        reprice(shop, 39)
+        count_requests(shop, 35)
+        shop.site.in_front = lambda path: shop.site.answer(path) if "include=" in path else Answer(status=403)
+        count_requests(shop, 20)
+    shop.report_product(shop.products.pop())
+    shop.settle()
+    assert shop.offers() == shop.best_prices()
 
 
 def test_a_large_shop_is_not_left_alone_for_the_pages_that_it_has_refused(shop, monkeypatch):

@@ -120,6 +120,30 @@ def test_a_raised_product_does_not_take_over_an_offer_at_its_old_price(site):
         assert BOTTLE not in shop.offers()
 
 
+def test_nor_does_it_after_the_shop_is_paused(site):
+    shop = followed(site, wine := simple(11, 1, 40))
+    shop.products.append(twin := simple(12, 1, 50))
+    shop.check()
+    with shop.failing_list(403):
+        reprice(shop, twin, 55)
+    PriceSource.objects.update(paused_at=timezone.now())
+    shop.pass_minutes(5)
+    wine.variants[0].stock = 0
+    shop.report_product(wine)
+    assert BOTTLE not in shop.offers()
+
+
+def test_a_products_webhook_does_not_publish_the_waiting_price_of_its_variation_once_the_shop_is_paused(site):
+    shop = followed(site, wine := with_sizes(10, 1, 50, 90))
+    with shop.failing_list(403):
+        shop.sign_in_with_own_price("club")
+        reprice(shop, wine, 40)
+    shop.account = None
+    PriceSource.objects.update(paused_at=timezone.now())
+    shop.report_product(wine)
+    assert shop.offers()[BOTTLE] == 40
+
+
 @pytest.mark.parametrize("change", ["title", "suffix"])
 def test_a_new_price_with_new_details_does_not_count_for_the_old_ones(site, change):
     shop = followed(site, wine := simple(11, 1, 50))
