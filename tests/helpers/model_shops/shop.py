@@ -123,7 +123,7 @@ class ModelShop:
     def free_host(self) -> None:
         FetchHost.objects.update(free_at=F("free_at") - timedelta(days=1))
 
-    def pass_minutes(self, minutes: int, *, runs_job: bool = True) -> None:
+    def pass_minutes(self, minutes: float, *, runs_job: bool = True) -> None:
         """Ages the waits, the unused webhooks and the next checks, and runs the job that looks after them."""
         passed = timedelta(minutes=minutes)
         ListWait.objects.update(began_at=F("began_at") - passed, asked_at=F("asked_at") - passed)

@@ -145,8 +145,8 @@ def test_a_failing_shop_gets_longer_pauses_and_its_whole_list_delays_no_later_cu
     reprice(shop, wine, 25)
     shop.settle()
     requests = []
-    for _ in range(3):
-        shop.pass_minutes(1)
+    for minutes in (1, 0.5, 1):
+        shop.pass_minutes(minutes)
         requests.append(asked(site))
     assert requests == [["11", "11"], ["11", "11"], ["11", "11", "11", WHOLE_LIST]]
 
