@@ -12,6 +12,7 @@ import openpyxl
 
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.questions.last_reading import StoredSheets
 from pricing.catalogues.readers.report.sheets import SheetReport
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.tables.limits import FileLimits, UnreadableFileError
@@ -53,14 +54,25 @@ class Trickle(io.RawIOBase):
 
 
 def take(
-    data: bytes | str, *, name: str = "", limits: FileLimits = LIMITS, at_most: int = 1 << 20, **settings
+    data: bytes | str,
+    *,
+    name: str = "",
+    limits: FileLimits = LIMITS,
+    at_most: int = 1 << 20,
+    last_sheets: StoredSheets = (),
+    **settings,
 ) -> Taken:
     """Reads a file to its end or to an error."""
     taken = Taken()
     data = data.encode() if isinstance(data, str) else data
     try:
         catalogue = open_catalogue(
-            Trickle(data, at_most), name=name, settings=FileSettings(**settings), limits=limits, now=NOW
+            Trickle(data, at_most),
+            name=name,
+            settings=FileSettings(**settings),
+            limits=limits,
+            now=NOW,
+            last_sheets=last_sheets,
         )
         taken.format, taken.sheets = catalogue.format, catalogue.sheets
         for row in catalogue.rows:
