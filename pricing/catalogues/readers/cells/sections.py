@@ -7,13 +7,13 @@ from collections.abc import Iterable
 from functools import reduce
 from typing import NamedTuple
 
-from pricing.catalogues.readers.cells.price_units import NOT_STATED, read_unit_line
+from pricing.catalogues.readers.cells.price_units import NOT_STATED, UNCLEAR, read_unit_line
 from pricing.catalogues.readers.cells.tax import override
 from pricing.money.currency_marks import split_currency
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
 from pricing.names.details import VINTAGE_WORDS
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
-from pricing.tables.headers import BOTTLE, normalize_name
+from pricing.tables.headers import BOTTLE, PER_CASE, normalize_name
 from pricing.tables.kinds import COLOUR_WORD
 
 MAX_LENGTH = 300
@@ -41,7 +41,7 @@ class Context(NamedTuple):
     """What is stated for many rows at once. A row's own cells and name override it."""
 
     currency: str = ""
-    per: str = ""  # PER_BOTTLE or PER_CASE
+    per: str = ""  # PER_BOTTLE, PER_CASE or UNCLEAR
     pack: str = ""
     size: str = ""
     size_text: str = ""  # what has given `size`, as the merchant wrote it
@@ -139,6 +139,8 @@ class Sections:
             self.outer = combine((self.outer, read_title(heading)))
         if len(self.new) < MAX_OTHER_WORDS:
             self.new[heading] = context
+        else:
+            self._doubt(heading, context)
 
     def enter(self) -> Context:
         """Returns the context of the rows below the headings that were added."""
@@ -147,3 +149,11 @@ class Sections:
         self.levels = [each._replace(**ended) for each in self.levels[: -len(new)]] + new  # type: ignore[arg-type]
         self.new = {}
         return combine((self.outer, *self.levels))
+
+    def _doubt(self, heading: str, context: Context) -> None:
+        """Makes the rows wait if a heading that is nested too deeply to count names other bottles."""
+        innermost = next(reversed(self.new))
+        if context.size not in ("", combine(self.new.values()).size or f"{BOTTLE_ML}ml"):
+            self.new[innermost] = self.new[innermost]._replace(size=UNCLEAR_SIZE)
+        if context.per == PER_CASE and not is_about_prices(heading):
+            self.new[innermost] = self.new[innermost]._replace(per=UNCLEAR)
