@@ -15,6 +15,7 @@ from pricing.catalogues.readers.building.case_examples import CaseExamples
 from pricing.catalogues.readers.building.full_names import FullNames
 from pricing.catalogues.readers.building.lookalikes import Lookalikes
 from pricing.catalogues.readers.building.unclear_cases import CaseRows, is_unit_chosen
+from pricing.catalogues.readers.building.unclear_sales import check_sale
 from pricing.catalogues.readers.cells import sections, size_in_ids
 from pricing.catalogues.readers.cells.availability import (
     NOT_PUBLISHED,
@@ -82,6 +83,7 @@ class RowBuilder:
         self.cases_place = self.place(ColumnKind.CASES)
         self.tax_place = self.place(ColumnKind.TAX)
         self.sale_place = self.place(ColumnKind.SALE_PRICE)
+        self.sale_column, self.usual_currency = self.column(ColumnKind.SALE_PRICE), settings.currency
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
         self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
         self.categories = Categories(layout.columns)
@@ -148,6 +150,8 @@ class RowBuilder:
             above = cells[-1]
             cells.append("")
             built = self.convert(cells, line)
+            if cells[self.sale_place] and isinstance(built, RawRow) and built.price != cells[self.price.place]:
+                built = check_sale(built, self.sale_column, self.usual_currency)
             if self.lookalikes.places and isinstance(built, RawRow):
                 self.lookalikes.add(built, cells)
             if self.shows_cases and isinstance(built, RawRow):
