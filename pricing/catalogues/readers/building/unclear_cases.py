@@ -52,7 +52,7 @@ class CaseRows:
         if self._is_answered and not per:
             return row
         size, pack = cells[self._size.place], cells[self._pack.place]
-        if heading and not size and pack in ("", "1") and not may_name_case(name):  # the row overrides its heading
+        if heading and not size and not may_name_case(name):  # the row overrides its heading
             name = heading
         column = self._find_doubtful_column(name, size, pack)
         if column is None:

@@ -35,7 +35,7 @@ def choose_prices(columns: Sequence[Column], sheet: Sheet, settings: FileSetting
         price = likeliest[0]
         kinds[price.place] = _choose_kind(price, per, has_case_price=bool(cases))
         case = _find_case_price(price, cases)
-        if case and kinds[price.place] == ColumnKind.CASE_PRICE:
+        if kinds[price.place] == ColumnKind.CASE_PRICE:
             # other_readings.py asks about a second case price. A tie would refuse the lists that we already import.
             likeliest = [each for each in likeliest if each != case]
         elif case:
