@@ -118,3 +118,9 @@ def test_a_line_about_prices_at_the_end_of_the_sample_is_no_footer():
     data = "Wine;Price\n" + "Barolo 2019;70\n" * (SAMPLE_ROWS - 1) + "Prices in CHF;\nRioja 2019;14\n"
     first, *_, last = read(data).raw
     assert (first.currency, last.currency) == ("", "CHF")
+
+
+def test_a_chosen_producer_for_the_rows_below_settles_the_one_that_we_guessed():
+    data = lines("Made by;Producer;Wine;Price | Hollin;Marten;Barolo 2019;70 | ;;Barbaresco 2019;40")
+    taken = read(data, chosen_columns=choose(made_by="producer_above"))
+    assert ([row.producer for row in taken.raw], taken.questions) == (["Hollin", "Hollin"], [])
