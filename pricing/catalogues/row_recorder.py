@@ -63,7 +63,7 @@ def record_rows(
     prices = _keep_sold_out(file, prices, listings, rows)
     current = list_waits.drop_lagging_rows(file, prices)
     is_export = file.has_format(Format.WOOCOMMERCE_TEXT)
-    settled = shown_prices.settle_file(file.merchant, current, listings, is_export=is_export)
+    settled = shown_prices.settle_rows(file.merchant, current, listings, is_export=is_export)
     rejected = unreadable + _reject_doubted(settled, rows)
 
     # Record the prices that we are sure of.

@@ -223,7 +223,7 @@ class ListWait(models.Model):
     began_at = models.DateTimeField(help_text="When the last such webhook arrived.")
     replaced = models.JSONField(default=list, help_text="How the product appeared before these webhooks.")
     outdated = models.JSONField(
-        default=list, db_default=[], help_text="How it appeared before the shop last answered for this product."
+        default=list, db_default=[], help_text="Earlier appearances, which a whole list must not bring back."
     )
     entered_price = native_price_field("The webhook’s price. Visitors may see another.")
     displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")

@@ -17,7 +17,7 @@ def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -
     """Records the prices that answer their waits. Call it in a transaction."""
     listings = shop_products.find_for_file(merchant, answer.prices, now=now)
     current = list_waits.drop_lagging_answers(merchant, answer.prices, read_at=answer.read_at)
-    prices = shown_prices.settle_file(merchant, current, listings).prices
+    prices = shown_prices.settle_rows(merchant, current, listings).prices
 
     has_arrivals = not is_first_import(merchant, new_offers=1, now=now)  # each product had a webhook of its own
     recording.record_prices(merchant=merchant, prices=prices, has_arrivals=has_arrivals, attributes={}, now=now)
@@ -25,7 +25,7 @@ def record_answer(merchant: Merchant, answer: ProductAnswer, *, now: datetime) -
 
     list_waits.finish_request(merchant, answer.asked, rows=answer.prices, listings=listings, read_at=answer.read_at)
     if _lacks_offer(merchant, answer):
-        early_readings.forget_failed_reading(merchant)
+        early_readings.forget_failed_reading(merchant, now=now)
         early_readings.ask_for_list(merchant, now=now)
 
 

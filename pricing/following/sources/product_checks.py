@@ -80,8 +80,9 @@ def _handle_failure(source: PriceSource, merchant: Merchant, error: Exception, *
     waited = now - (source.unanswered_since or now)
     delay = _find_retry_delay(error, waited)
     if source.error and waited > TAKE_TURNS_AFTER and not isinstance(error, HostBusyError):
-        publish([services.check_command(source)], delay=TURN)
-        product_requests.continue_asking(merchant, now=now, delay=2 * TURN)
+        if source.resumes_at is None:  # otherwise a reading is queued already, but perhaps for much later
+            publish([services.check_command(source)], delay=TURN)
+        product_requests.continue_asking(merchant, now=now, delay=TURN if source.resumes_at else 2 * TURN)
     elif delay is not None:
         if delay > RETRY_FOR:
             early_readings.ask_for_list(merchant, now=now)

@@ -1,6 +1,6 @@
 """Lets a webhook's change wait until its followed shop confirms it, since a webhook may have a club's price.
 
-Begin with this example, and then read `list_waits.py`. The files with a folder are in `pricing/following/`.
+Begin with this example, and then read `list_waits.py`. `webhooks/`, `sources/` and `shops/` are in `following/`.
 
 A merchant cuts a wine from £40 to £35, and WooCommerce sends a webhook:
 
@@ -8,14 +8,16 @@ A merchant cuts a wine from £40 to £35, and WooCommerce sends a webhook:
 2. `shown_prices.doubt_all` doubts the £35, since we can ask this shop.
 3. `doubted_prices.keep_offers` leaves the offer at £40.
 4. `list_waits.begin` stores a wait. It has the £35, and the replaced £40 as an appearance (`appearances.py`).
-5. `product_requests.ask` queues the command `check_products`.
-6. In a worker, `sources/product_checks.py` asks the shop for the product (`shops/woocommerce/single_products.py`).
+5. `product_requests.ask` queues the command `check_products`, which a worker gives to `following/handler.py`.
+6. `sources/product_checks.py` asks the shop for the product (`shops/woocommerce/single_products.py`).
 7. The shop answers £35, and `sources/product_answers.py` takes the last steps in one transaction.
 8. `list_waits.drop_lagging_answers` keeps the £35. It would drop £40, which may have come from a cache.
-9. `../recording.py` makes £35 the offer, and `list_waits.finish_request` quietens the wait.
+9. `shown_prices.settle_rows` notes that visitors see the price that the merchant has entered.
+10. `../recording.py` makes £35 the offer, and `list_waits.finish_request` quietens the wait.
 
-If step 6 fails, it tries again, and `early_readings.py` queues a reading of the whole list. That answers waits too
-(`pricing/catalogues/row_recorder.py`). Every five minutes, `sources/open_waits.py` follows up those that are left.
+If step 6 is refused or keeps failing, `early_readings.py` queues a reading of the whole list, which answers waits too
+(`catalogues/row_recorder.py`). If that fails as well, step 6 tries both in turn. Every five minutes,
+`sources/open_waits.py` follows up the waits that are left.
 
 Shopify's webhooks have the prices of visitors, so these count at once, and we only read its list early if that lags.
 A WooCommerce shop that we cannot ask has no waits: `shown_price_rules.py` decides what its webhooks' prices mean.
@@ -36,7 +38,7 @@ A webhook…
   has Shopify's price, or none    recorded                    quiet    quiet    urgent   urgent   begin
   leaves a variation to the list  the offer ends              urgent   urgent   urgent   urgent   begin
   is older than the last list     dropped                     urgent   urgent   urgent   doubted  begin
-  is unused, as from a copy       dropped                     none     quiet    urgent   doubted  unused_webhooks.py
+  is unused, as from a copy       dropped                     none     quiet    urgent   doubted  in webhooks/
   comes while we have no list     judged without a list       none     none     none     none     begin
 The list, or a product of it…
   was read before the wait        dropped                     -        quiet    urgent   doubted  is_answer

@@ -20,6 +20,7 @@ Kind = PriceSource.Kind
 # After a reading, the next one waits this long for each page of the list, so that a busy shop is not read all day.
 PAUSE_PER_PAGE = timedelta(seconds=10)
 PRODUCTS_PER_PAGE = 100
+PAUSE_AFTER_FAILURE = timedelta(minutes=15)
 
 
 def can_ask_for_products(merchant: Merchant) -> bool:
@@ -44,9 +45,10 @@ def ask_for_list(merchant: Merchant, *, now: datetime) -> None:
         _queue_reading(source, now)
 
 
-def forget_failed_reading(merchant: Merchant) -> None:
-    """Lets `ask_for_list` queue another reading, if the one that we have asked for has failed."""
-    PriceSource.shops.filter(merchant=merchant, resumes_at=None, asked_at__lt=F("checked_at")).update(asked_at=None)
+def forget_failed_reading(merchant: Merchant, *, now: datetime) -> None:
+    """Lets `ask_for_list` queue another reading, if the last one has failed some time ago."""
+    failed = PriceSource.shops.filter(merchant=merchant, failures__gt=0, checked_at__lt=now - PAUSE_AFTER_FAILURE)
+    failed.filter(resumes_at=None).update(asked_at=None)
 
 
 def is_list_owed(source: PriceSource) -> bool:

@@ -3,8 +3,8 @@
 A merchant may enter prices without VAT, and show them with it. The shop's list has the shown price, an export has the
 entered one, and a webhook has both, as they are for the account or the cron job that sends it.
 
-While we read a shop's list, only that gives prices, and we just note which entered price belongs to each. Without the
-list, `settle_without_list` uses these pairs. It believes the VAT that a webhook displays, but no discount.
+While we follow a shop, only its answers give prices, and we just note which entered price belongs to each. Without
+them, `settle_without_list` uses these pairs. It believes the VAT that a webhook displays, but no discount.
 """
 
 from __future__ import annotations

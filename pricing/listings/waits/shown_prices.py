@@ -1,7 +1,7 @@
 """Sorts the prices of a WooCommerce shop into those that visitors see, and those that must not be recorded.
 
-In a followed shop, only its list gives a price. A webhook or an export can end an offer, and otherwise makes us ask the
-shop: see list_waits.py. In any other shop, shown_price_rules.py decides. Prices of other systems pass unchanged.
+In a followed shop, only its answer gives a price, for one product or its whole list. A webhook or an export can only
+end an offer. In any other shop, shown_price_rules.py decides. Prices of other systems pass unchanged.
 
 Webhooks and the importer call it with the listings that shop_products.py has locked, by source ID. Changes nothing.
 """
@@ -42,10 +42,10 @@ def doubt_all(prices: Sequence[ListedPrice], listings: Mapping[str, Listing]) ->
     return settled
 
 
-def settle_file(
+def settle_rows(
     merchant: Merchant, prices: Sequence[ListedPrice], listings: Mapping[str, Listing], *, is_export: bool = False
 ) -> SettledPrices:
-    """Settles the rows of a shop's list, of its export, or of any other price list."""
+    """Settles the rows of a shop's answer or list, of its export, or of any other price list."""
     if not is_export:
         return SettledPrices(_pair_listed_prices(merchant, prices, listings), [])
     if not early_readings.can_ask_for_products(merchant):

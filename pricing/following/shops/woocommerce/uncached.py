@@ -50,8 +50,8 @@ class UncachedDownloader(Downloader):
         except FetchError as error:
             if error.is_missing or error.is_denied or isinstance(error, DisallowedError):
                 return None
-            is_down = error.status in BUSY or self._source.unanswered_since  # requests for products lack the parameter
-            if self._source.failures >= FAILURES_BEFORE_DOUBT and not is_down:
+            is_down = self._source.unanswered_since and self._source.note != labels.LIST_MAY_BE_CACHED
+            if self._source.failures >= FAILURES_BEFORE_DOUBT and error.status not in BUSY and not is_down:
                 self._save_as_missing(url, etag)
                 return None
             raise

@@ -9,6 +9,7 @@ from django.db.models import F
 from django.utils import timezone
 
 from jobs.incidents.alarms import WARN
+from jobs.models import Delivery
 from pricing.following.shops.woocommerce.uncached import FAILURES_BEFORE_DOUBT
 from pricing.following.sources import services
 from pricing.freshness.missing_prices import find_missing_prices
@@ -103,7 +104,31 @@ def test_we_do_not_ask_for_the_address_that_a_cache_may_have_while_the_shop_is_d
     assert all("&_=" in path or "include=" in path for path, _ in shop.site.requests if "/wc/store/" in path)
 
 
-def test_a_product_that_the_answer_lacks_makes_us_try_a_failed_list_again(shop):
+def test_a_shop_that_we_read_without_the_time_is_still_read_although_it_refuses_single_products(shop):
+    def firewall(path):
+        return Answer(status=500) if "include=" in path or "&_=" in path else shop.site.answer(path)
+
+    shop.site.in_front = firewall
+    for _ in range(FAILURES_BEFORE_DOUBT + 1):
+        shop.check()
+        count_requests(shop, 5)
+    reprice(shop, 35)
+    count_requests(shop, 35)
+    assert shop.offers()[BOTTLE] == 35
+
+
+def test_readings_do_not_pile_up_while_the_requests_for_products_come_first(shop, monkeypatch):
+    settle = shop.settle
+    monkeypatch.setattr(shop, "settle", lambda: (settle("product-checking"), settle()))
+    with shop.outage(Answer(status=503, headers={"Retry-After": "1200"})):
+        shop.check()
+        reprice(shop, 35)
+        for _ in range(24):
+            shop.pass_minutes(5)
+    assert Delivery.objects.filter(subscription__name="source-checking").count() <= 2
+
+
+def test_a_product_that_the_answer_lacks_makes_us_try_a_failed_list_again_after_a_pause(shop):
     shop.products += [simple(13, 3, 50), simple(14, 4, 50)]
     shop.check()
     with shop.outage(FAILURES["403"]):
@@ -111,7 +136,12 @@ def test_a_product_that_the_answer_lacks_makes_us_try_a_failed_list_again(shop):
         count_requests(shop, 35)
         shop.site.in_front = lambda path: shop.site.answer(path) if "include=" in path else Answer(status=403)
         count_requests(shop, 20)
-    shop.report_product(shop.products.pop())
+        gone = shop.products.pop()
+        failures = shop.source.failures
+        count_requests(shop, 3, each_minute=lambda: shop.report_product(gone))
+        assert shop.source.failures == failures
+    PriceSource.objects.update(checked_at=F("checked_at") - early_readings.PAUSE_AFTER_FAILURE)
+    shop.report_product(gone)
     shop.settle()
     assert shop.offers() == shop.best_prices()
 
