@@ -23,6 +23,7 @@ from jobs.models import Delivery, JobRun, ScheduledJob
 from jobs.outbox import publish
 from jobs.testing import run_pending
 from pricing.catalogues import importer
+from pricing.following.sources.services import check_now
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import Offer
 from tests.flows.watched_site import DAY, HOUR, MINUTE, ShippedSite, site
@@ -68,7 +69,11 @@ def follow_runbook() -> None:
         for statements in re.findall(r"```sql\n(.*?)```", page, re.DOTALL):
             cursor.execute(statements)
         cursor.execute("DISCARD TEMP")  # as when dbshell ends
-    for command in runbook_pages.first_commands("clock-was-ahead", "4-start-again").splitlines():
+    run_commands("4-start-again")
+
+
+def run_commands(section: str) -> None:
+    for command in runbook_pages.first_commands("clock-was-ahead", section).splitlines():
         call_command(*shlex.split(command.partition("manage.py ")[2]), stdout=StringIO(), stderr=StringIO())
 
 
@@ -237,14 +242,45 @@ def find_future_times(site: ShippedSite) -> set[str]:
     return found
 
 
-def test_after_the_runbook_each_night_is_valued_once_and_shops_alerts_and_summaries_go_on(
-    site: ShippedSite, shop_server: Shop, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.fixture
+def story(site: ShippedSite, shop_server: Shop, monkeypatch: pytest.MonkeyPatch) -> Story:
     # Only this connection has the clock that we move.
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
     monkeypatch.setattr(connection, "close", lambda: None)
+    return Story(site, WooCommerceShop(shop_server, [simple(1, 1, 60)]))
+
+
+def test_after_the_runbook_nobody_is_told_a_price_that_the_shop_has_raised_meanwhile(
+    site: ShippedSite, story: Story
+) -> None:
+    story.ask(45)
+    site.move_clock(30 * DAY)
+    site.step()
+    check_now(source=story.shop.source)
+    run_pending("source-checking", "catalogue-refresh")
+    assert story.shop.offers() == story.shop.best_prices()
+    site.move_clock(-30 * DAY)
+    story.ask(60)
+    story.live(DAY)
+    mail.outbox.clear()
+
+    follow_runbook()
+    site.restart_scheduler()
+    site.move_clock(10 * MINUTE)
+    run_pending()
+    story.live(5 * MINUTE)
+    run_commands("5-resume-the-alerts")
+    story.live(MINUTE)
+    story.live(DAY)
+
+    assert story.shop.offers() == story.shop.best_prices()
+    assert take_subjects("alice") + take_subjects("bob") == []
+
+
+def test_after_the_runbook_each_night_is_valued_once_and_shops_alerts_and_summaries_go_on(
+    site: ShippedSite, story: Story
+) -> None:
     monday = site.now.date()
-    story = Story(site, WooCommerceShop(shop_server, [simple(1, 1, 60)]))
     story.live(DAY)
 
     story.ask(45)
@@ -271,6 +307,7 @@ def test_after_the_runbook_each_night_is_valued_once_and_shops_alerts_and_summar
         assert not difference.any
     story.live(5 * MINUTE)
     assert story.shop.offers() == story.shop.best_prices()
+    run_commands("5-resume-the-alerts")
     story.live(6 * MINUTE)
     assert f"Resolved: {TITLE}" in [email.subject for email in site.emails]
 
