@@ -162,7 +162,7 @@ class OfferChanges:
         offer = self.offers.get(key)
         observation = self._with_merchants_tax(observation)
         verdict = price_rules.decide(observation, offer, hold_factor=self.hold_factor)
-        if offer and offer.withdrawn_at:
+        if offer:
             attributes = self._mark_return(attributes, offer, verdict)
 
         event_id = None
@@ -227,12 +227,12 @@ class OfferChanges:
         return replace(observation, tax=self.merchant.tax)
 
     def _mark_return(
-        self, attributes: Mapping[str, str], ended: OfferState, verdict: PriceVerdict
+        self, attributes: Mapping[str, str], offer: OfferState, verdict: PriceVerdict
     ) -> Mapping[str, str]:
-        """Adds to the attributes that an offer is back after it had lapsed or sold out."""
-        if ended.is_lapsed and verdict in (PriceVerdict.APPLIED, PriceVerdict.RETURNED):
-            return _with_lapse(attributes, ended.updated_at or self.now)
-        if ended.is_sold_out and verdict is PriceVerdict.APPLIED:
+        """Adds to the attributes if an offer is back after it had lapsed or sold out."""
+        if offer.is_lapsed and verdict in (PriceVerdict.APPLIED, PriceVerdict.RETURNED):
+            return _with_lapse(attributes, offer.updated_at or self.now)
+        if offer.is_sold_out and verdict is PriceVerdict.APPLIED:
             return {**attributes, RETURN_ATTRIBUTE: "yes"}
         return attributes
 

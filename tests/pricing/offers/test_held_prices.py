@@ -3,7 +3,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.models import HeldPrice, Offer
+from pricing.models import HeldPrice, Offer, Wine
 from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceVerdict
@@ -57,3 +57,15 @@ def test_a_price_of_a_wine_retired_meanwhile_stays_held(held, wine):
     with pytest.raises(UnknownWineError):
         release_held_prices.release(held_id=held.pk, by="7", now=NOW)
     assert HeldPrice.objects.exists()
+
+
+def test_a_price_that_is_rejected_while_its_release_waits_for_the_wine_is_not_published(held, monkeypatch):
+    lock_wines = Wine.objects.select_for_update
+
+    def reject_first(**options):
+        release_held_prices.reject(held_id=held.pk)
+        return lock_wines(**options)
+
+    monkeypatch.setattr(Wine.objects, "select_for_update", reject_first)
+    assert release_held_prices.release(held_id=held.pk, by="7", now=NOW + 2 * HOUR) is None
+    assert (Offer.objects.get().price_usd, published()) == (Decimal("189.00"), [])

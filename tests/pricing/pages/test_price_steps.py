@@ -165,3 +165,13 @@ def test_suggestions_are_round_below_now_and_hold_the_low() -> None:
 def test_nothing_is_suggested_where_nothing_sensible_lies_below() -> None:
     assert suggest_targets([]) == []
     assert suggest_targets(line("0.40")) == []
+
+
+def test_a_price_at_the_very_end_counts():
+    assert steps(seen(0, "a", 40), seen(90, "a", 35)) == [(0, "a", 40), (90, "a", 35)]
+
+
+def test_a_wine_is_without_an_offer_from_its_first_withdrawal_on():
+    observations = [seen(0, "a", 40), seen(10, "a", None), seen(20, "b", None)]
+    [step] = best_price_steps(observations, since=SINCE, until=UNTIL)
+    assert step.until == SINCE + timedelta(days=10)
