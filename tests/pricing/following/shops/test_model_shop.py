@@ -122,7 +122,7 @@ class RandomMerchant:
 
     def _await_false_rise(self):
         """Cron's price looks like a rise. If our request then fails, that hides the offer for 15 minutes."""
-        if self.shop.visitors_factor != 1 and not self.is_unreported:
+        if self.set_up.has_own_prices and self.shop.visitors_factor != 1 and not self.is_unreported:
             assert self.shop.offers().items() <= self.shop.best_prices().items()
             self.shop.pass_minutes(15)
 
