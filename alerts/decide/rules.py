@@ -158,7 +158,7 @@ def _find_news(
     if price is None or alert.kind is AlertKind.BACK:
         return None
     # Some stored drops wait with the price that they have come down from.
-    earlier = memory.last_price if memory.recheck_at and memory.is_met else memory.known_price
+    earlier = memory.last_price if memory.recheck_at else memory.known_price
     is_drop = rules.is_drop(price, earlier) or _is_unheard_sale(alert, memory, wine, price, rules)
     return NewsKind.DROP if is_drop else None
 
