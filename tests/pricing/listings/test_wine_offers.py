@@ -1,0 +1,165 @@
+"""Several listings of one wine are one offer, at the lowest price that we can believe."""
+
+import pytest
+
+from pricing.events import LATE_PRICE_OBSERVED
+from pricing.listings import removal
+from pricing.listings.results import KeptReason
+from pricing.listings.wine_offers import ShopProduct, settle_file_rows
+from pricing.models import AnyOffer, Listing, ListWait, Wine
+from pricing.price_rules import PriceVerdict
+from tests.helpers import cast
+from tests.helpers.cast import NOW
+from tests.helpers.pricing.listed_products import (
+    LAPSED,
+    MONTROSE,
+    PALMER,
+    PRODUCT,
+    SOLD_OUT,
+    at,
+    case,
+    describe_offer,
+    only_offer,
+    product,
+    record,
+    record_rows,
+    saved,
+    sent,
+)
+from tests.helpers.pricing.observed import published, seen
+
+SECOND = "woocommerce/2"
+NET, GROSS = {"tax": "excluded"}, {"tax": "included"}
+
+
+def offers_by_terms():
+    return {offer.terms: describe_offer(offer) for offer in AnyOffer.objects.all()}
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "are_apart"),
+    [
+        case("two system IDs with one handle", ShopProduct("1", "a"), ShopProduct("2", "a"), True),
+        case("one system ID with two handles", ShopProduct("1", "a"), ShopProduct("1", "b"), False),
+        case("an export's row with the handle", ShopProduct("1", "a"), ShopProduct("", "a"), False),
+        case("an export's row with another handle", ShopProduct("1", "a"), ShopProduct("", "b"), True),
+        case("a row of another price list", ShopProduct("1", "a"), ShopProduct(), False),
+    ],
+)
+def test_two_listings_are_two_products_only_if_their_ids_say_so(one, other, are_apart):
+    assert one.is_apart_from(other) is other.is_apart_from(one) is are_apart
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rows", "offers"),
+    [
+        case("only without tax", [sent(25, details=NET)], {"": 25}),
+        case("with and without", [sent(25, details=NET), sent(30, id_="2", details=GROSS)], {"ex_vat": 25, "": 30}),
+        case("without, and unstated", [sent(25, details=NET), sent(30, id_="2")], {"ex_vat": 25, "": 30}),
+        case(
+            "en primeur with and without",
+            [sent(25, f"{MONTROSE} en primeur", details=NET), sent(30, f"{MONTROSE} en primeur", id_="2")],
+            {"en_primeur": 25},
+        ),
+    ],
+)
+def test_a_price_without_tax_does_not_hide_the_one_that_people_pay(merchant, wine, rows, offers):
+    record_rows(merchant, *rows)
+    assert offers_by_terms() == offers
+
+
+@pytest.mark.slow
+def test_rows_without_a_wine_are_not_taken_for_one_wine_with_and_without_tax(merchant, wine):
+    unknown = [sent(25, PALMER, id_="2", details=NET), sent(30, "Ch. Talbot 2016", id_="3", details=GROSS)]
+    record_rows(merchant, sent(details=GROSS), *unknown)
+    assert Listing.objects.get(source_id="2").terms == ""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("make", "take"), [case("rows", sent, record_rows), case("products", product, record)])
+@pytest.mark.parametrize(
+    ("details", "tax_of_list"),
+    [case("the cheaper one states its tax", GROSS, "excluded"), case("the list states it", {}, "included")],
+)
+def test_a_dearer_listing_leaves_the_offer_its_price_and_its_tax(merchant, wine, make, take, details, tax_of_list):
+    take(merchant, make(25, details=details))
+    take(merchant, make(30, id_=SECOND, minutes=1, tax=tax_of_list))
+    assert AnyOffer.objects.values_list("price_usd", "tax").get() == (25, "included")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("quantity", "counted_at", "since"), [case("an earlier count", 6, at(-5), at(-5)), case("none", None, None, at(0))]
+)
+def test_the_stock_of_an_offer_is_that_of_its_cheapest_row(merchant, wine, quantity, counted_at, since):
+    saved(25, wine=wine, in_file=True, price_digest=1, quantity=quantity, counted_at=counted_at)
+    saved(30, wine=wine, in_file=True, price_digest=1, quantity=12, counted_at=at(0), id_="2")
+    [observed] = settle_file_rows(merchant, [seen("30")], [2])
+    assert (observed.price_usd, observed.quantity, observed.counted_at) == (25, quantity, since)
+
+
+@pytest.mark.slow
+def test_a_late_row_only_goes_into_the_history_while_the_other_rows_count(merchant, wine):
+    cast.wine("palmer", name="Ch. Palmer", producer="Château Palmer")
+    record(merchant, sent(30, minutes=1))
+    late, current = record_rows(merchant, sent(25), sent(40, PALMER, id_="2"))
+    assert (late.outcome.verdict, current.outcome.verdict) == (PriceVerdict.STALE, PriceVerdict.APPLIED)
+
+
+@pytest.mark.slow
+def test_the_late_price_of_a_product_goes_into_the_history_as_it_was_sent(merchant, wine):
+    record(merchant, product(25), product(30, id_=SECOND))
+    record(merchant, product(35, id_=SECOND, minutes=-1))
+    assert [each["body"]["new_price_usd"] for each in published() if each["type"] == LATE_PRICE_OBSERVED] == [35]
+
+
+@pytest.mark.slow
+def test_a_row_takes_over_an_offer_that_an_earlier_row_of_its_file_has_ended(merchant, wine):
+    record_rows(merchant, sent(25, minutes=-1))
+    record_rows(merchant, sent(25, in_stock=False))
+    record_rows(merchant, sent(30, id_="2"), first_row=2)
+    assert only_offer() == 30
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("other", "offer"),
+    [
+        case("another product", product(30, id_=SECOND, minutes=-1), 30),
+        case("a row of a price list, which may be its copy", sent(30, minutes=-1), SOLD_OUT),
+    ],
+)
+def test_only_another_product_takes_over_the_offer_of_a_sold_out_one(merchant, wine, other, offer):
+    record(merchant, other)
+    record(merchant, product(25))
+    record(merchant, product(25, minutes=1, in_stock=False))
+    assert only_offer() == offer
+
+
+@pytest.mark.slow
+def test_a_product_that_has_taken_over_an_offer_changes_it_with_its_next_price(merchant, wine):
+    record(merchant, product(25, minutes=-9), product(30, id_=SECOND, minutes=-9))
+    record(merchant, product(25, minutes=-5, in_stock=False))
+    record(merchant, product(35, id_=SECOND, minutes=-2))
+    assert only_offer() == 35
+
+
+@pytest.mark.slow
+def test_no_listing_takes_over_the_offer_of_a_retired_wine(merchant, wine):
+    record(merchant, product(25), product(30, id_=SECOND))
+    Wine.objects.update(retired_at=NOW)
+    record(merchant, product(25, minutes=1, in_stock=False))
+    assert only_offer() != 30
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("in_stock", "kept"), [case("a price", True, KeptReason.TAX_UNCLEAR), case("none", False, KeptReason.OUT_OF_STOCK)]
+)
+def test_a_lapsed_offer_waits_for_the_answer_about_its_product_whatever_another_says(merchant, wine, in_stock, kept):
+    record(merchant, product(25), product(30, id_=SECOND))
+    ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=NOW, entered_price=26)
+    removal.lapse(merchant, [Listing.objects.get(source_id=PRODUCT)], reason="unconfirmed", now=NOW)
+    [result] = record(merchant, product(29, id_=SECOND, minutes=1, in_stock=in_stock))
+    assert (result.kept, only_offer()) == (kept, LAPSED)
