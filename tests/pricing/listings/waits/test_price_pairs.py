@@ -1,0 +1,86 @@
+"""An entered and a shown price tell whether a price has risen, and how much VAT a shop adds."""
+
+import pytest
+
+from pricing.listings.waits import shown_price_rules as rules
+from pricing.listings.waits.shown_price_rules import ShopEvidence
+from tests.helpers.pricing.listed_products import case, money, pair
+
+UNKNOWN = ShopEvidence()
+
+
+@pytest.mark.parametrize(
+    ("sent", "known", "is_unchanged", "is_raised"),
+    [
+        case("the same entered price", pair(25, 31), pair(25, 30), True, False),
+        case("a higher entered price", pair(26), pair(25, 30), False, True),
+        case("a lower one, displayed with more VAT", pair("24.90", 31), pair(25, 30), False, False),
+        case("the list's price, entered", pair(30, 36), pair(None, 30), True, False),
+        case("the list's price, displayed", pair(25, 30), pair(None, 30), True, False),
+        case("entered above the list", pair(31), pair(None, 30), False, True),
+        case("displayed above the list", pair(26, "31.20"), pair(None, 30), False, True),
+        case("below the list", pair(20), pair(None, 30), False, False),
+        case("only displayed, below the list", pair(None, 20), pair(None, 30), False, False),
+        case("above what may be a member's price", pair(28, 28), pair(25, 30, assumed=True), False, False),
+        case("from a member's price to the list's", pair(30, 30), pair(25, 30, assumed=True), False, False),
+        case("visitors have seen no price", pair(25), pair(25), False, False),
+        case("a new product", pair(25), pair(), False, False),
+    ],
+)
+def test_a_webhooks_price_is_compared_with_the_known_one_of_its_kind(sent, known, is_unchanged, is_raised):
+    assert (rules.is_own_price_unchanged(sent, known), rules.is_raised(sent, known)) == (is_unchanged, is_raised)
+
+
+@pytest.mark.parametrize(
+    ("listed", "known", "expected"),
+    [
+        case("shown as entered", pair(None, 25), pair(25), pair(25, 25)),
+        case("shown without VAT", pair(None, 25), pair(30), pair(30, 25)),
+        case("a row without a price", pair(), pair(25), pair()),
+        case("no entered price is known", pair(None, 30), pair(), pair(None, 30)),
+        case("a drop to the entered price", pair(None, 25), pair(25, 30), pair(None, 25)),
+    ],
+)
+def test_an_entered_price_gets_only_its_first_shown_price_from_a_list(listed, known, expected):
+    assert rules.pair_listed_price(listed, known) == expected
+
+
+@pytest.mark.parametrize(
+    ("waiting", "known", "expected"),
+    [
+        case("a rise to the list's price", pair(30), pair(None, 25), pair(30, 30)),
+        case("the end of a member's price", pair(30), pair(25, 30, assumed=True), pair(30, 30)),
+    ],
+)
+def test_a_list_that_answers_a_change_with_the_entered_price_shows_that_no_vat_is_added(waiting, known, expected):
+    assert rules.pair_answer(waiting, pair(None, 30), known) == expected
+
+
+@pytest.mark.parametrize(
+    ("entered", "known", "shop", "expected"),
+    [
+        case("the list's price again", 30, pair(None, 30), UNKNOWN, pair(30, 30)),
+        case("an assumed pair with VAT", 25, pair(25, 30, assumed=True), UNKNOWN, pair(25, 30, assumed=True)),
+        case("an assumed pair of a bottle and a case", 25, pair(25, 150, assumed=True), UNKNOWN, None),
+        case("a displayed pair of a bottle and a case", 25, pair(25, 150), UNKNOWN, pair(25, 150)),
+        case("shown for less, but not by a rate of VAT", 40, pair(37, 25), UNKNOWN, None),
+        case("as many products with VAT as without", 25, pair(), ShopEvidence(3, 3), pair(25)),
+    ],
+)
+def test_an_exported_price_counts_only_if_its_known_pair_explains_it(entered, known, shop, expected):
+    assert rules.settle_without_list(pair(entered), known, shop, is_export=True) == expected
+
+
+@pytest.mark.parametrize(
+    ("old_price", "known", "settled", "is_restated"),
+    [
+        case("we learn that it is shown without VAT", 30, pair(30), pair(30, 25), True),
+        case("we had known what is shown", 30, pair(30, 30), pair(30, 25), False),
+        case("the merchant has cut the price", 30, pair(30), pair(25, 25), False),
+        case("it falls by more than VAT", 30, pair(30), pair(30, 20), False),
+        case("nothing is displayed", 30, pair(30), pair(30), False),
+        case("it was not on sale", None, pair(30), pair(None, 25), False),
+    ],
+)
+def test_a_price_that_only_loses_its_vat_is_no_drop(old_price, known, settled, is_restated):
+    assert rules.is_restated(money(old_price), known, settled) is is_restated
