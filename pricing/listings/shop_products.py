@@ -210,7 +210,7 @@ class _ListingIndex:
 def _release_handles(prices: Sequence[ListedPrice], listings: Mapping[str, Listing], stored: Sequence[Listing]) -> None:
     """Takes their handles from listings of earlier products, since Shopify gives a free handle to a new product."""
     handles = {price.handle for price in prices if price.system_id and price.handle}
-    earlier = {listing.pk for listing in stored if listing.pk and listing.handle in handles}
+    earlier = {listing.pk for listing in stored if listing.handle in handles}
     earlier -= {listing.pk for listing in listings.values()}
     if earlier:
         Listing.objects.filter(pk__in=earlier).update(handle="")
