@@ -5,10 +5,11 @@ from datetime import timedelta
 import pytest
 from django.db import transaction
 
+from jobs.models import Delivery
 from jobs.testing import published
 from pricing.events import CHECK_PRODUCTS, CHECK_SOURCE
 from pricing.listings.waits import early_readings, list_waits, product_requests
-from pricing.models import ListWait, PriceSource
+from pricing.models import CatalogueSettings, ListWait, PriceSource
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.listed_products import PRODUCT, at, case, follow
 
@@ -87,3 +88,19 @@ def test_doubts_share_a_reading_of_the_list_that_begins_after_them(merchant, dou
         early_readings.ask_for_list(merchant, now=at(minutes))
     early_readings.note_reading(shop, read_at=at(2), now=at(4))
     assert list_commands() == [CHECK_SOURCE] * readings
+
+
+@pytest.mark.parametrize(
+    ("rows", "checked_at", "minutes"),
+    [
+        case("a short list", 99, at(0), 0),
+        case("a long list that we have just read", 1200, at(0), 2),
+        case("a minute later", 1200, at(-1), 1),
+    ],
+)
+def test_a_long_list_is_not_read_again_at_once(merchant, rows, checked_at, minutes):
+    follow(merchant, checked_at=checked_at)
+    CatalogueSettings.objects.create(merchant=merchant, rows=rows)
+    early_readings.ask_for_list(merchant, now=NOW)
+    delivery = Delivery.objects.get()
+    assert round((delivery.visible_at - delivery.published_at) / timedelta(minutes=1)) == minutes

@@ -162,3 +162,8 @@ def test_a_row_of_the_list_gets_the_entered_price_that_belongs_to_it(merchant, l
     ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=at(0), entered_price=waiting)
     [settled] = shown_prices.settle_file(merchant, [listed(30)], by_id(listing)).prices
     assert (settled.price, settled.pair) == (30, expected)
+
+
+@pytest.mark.slow
+def test_a_row_of_the_list_without_a_price_ends_the_offer_of_a_known_product(merchant):
+    assert describe(shown_prices.settle_file(merchant, [product(None)], by_id(stored(pair=pair(25, 30))))) is None
