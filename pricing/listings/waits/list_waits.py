@@ -290,7 +290,7 @@ def _find_lagging(file: CatalogueFile, listed: Mapping[str, Appearance]) -> set[
 def end_answered(file: CatalogueFile, rows: Sequence[ListedPrice], listings: Mapping[str, Listing]) -> None:
     """Ends the waits of the rows that `drop_lagging_rows` has let through, unless their listings have newer data."""
     if file.is_shop_list:
-        recorded = [row.system_id for row in rows if row.system_id and not is_late(row, listings)]
+        recorded = [row.system_id for row in rows if not is_late(row, listings)]
         _select(file.merchant, recorded).filter(began_at__lte=file.as_of).delete()
 
 

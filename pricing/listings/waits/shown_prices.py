@@ -114,7 +114,7 @@ def _find_entered(price: ListedPrice, known: PricePair) -> PricePair:
 def _repeats_offer(price: ListedPrice, listing: Listing) -> bool:
     """Returns whether an export's row has the wine and the price that the shop's list has given its listing."""
     known = _find_known_pair(price, listing)
-    if price.pair is None or listing.price is None or listing.price != known.paid:
+    if price.pair is None or listing.price != known.paid:
         return False
     return shown_price_rules.is_own_price_unchanged(price.pair, known) and not state.contradicts(price.listed, listing)
 

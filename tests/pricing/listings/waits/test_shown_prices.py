@@ -100,7 +100,7 @@ def test_a_webhook_that_has_lost_the_words_beside_its_price_has_ordinary_terms()
 @pytest.mark.slow
 def test_an_export_keeps_the_words_beside_the_price_since_it_lacks_them(merchant):
     listing = stored(details={"terms": "in bond"}, pair=pair(30, 30))
-    [settled] = shown_prices.settle_file(merchant, [entered(30)], by_id(listing), is_export=True).prices
+    [settled] = shown_prices.settle_rows(merchant, [entered(30)], by_id(listing), is_export=True).prices
     assert settled.listed.basis == "in_bond"
 
 
@@ -120,7 +120,7 @@ def test_an_export_keeps_the_words_beside_the_price_since_it_lacks_them(merchant
 )
 def test_the_export_of_a_followed_shop_can_only_repeat_an_offer(merchant, row, listing, expected):
     follow(merchant)
-    assert describe(shown_prices.settle_file(merchant, [row], by_id(listing), is_export=True)) == expected
+    assert describe(shown_prices.settle_rows(merchant, [row], by_id(listing), is_export=True)) == expected
 
 
 @pytest.mark.slow
@@ -136,7 +136,7 @@ def test_the_export_of_a_followed_shop_can_only_repeat_an_offer(merchant, row, l
 def test_an_exported_price_of_a_shop_that_adds_vat_counts_only_with_a_label(merchant, row, tax_of_merchant, expected):
     saved(pair=pair(25, 30))
     merchant.tax = tax_of_merchant
-    assert describe(shown_prices.settle_file(merchant, [row], {}, is_export=True)) == expected
+    assert describe(shown_prices.settle_rows(merchant, [row], {}, is_export=True)) == expected
 
 
 @pytest.mark.slow
@@ -160,10 +160,10 @@ def test_a_product_that_only_a_list_has_shown_follows_the_shops_other_products(m
 )
 def test_a_row_of_the_list_gets_the_entered_price_that_belongs_to_it(merchant, listing, waiting, expected):
     ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=at(0), entered_price=waiting)
-    [settled] = shown_prices.settle_file(merchant, [listed(30)], by_id(listing)).prices
+    [settled] = shown_prices.settle_rows(merchant, [listed(30)], by_id(listing)).prices
     assert (settled.price, settled.pair) == (30, expected)
 
 
 @pytest.mark.slow
 def test_a_row_of_the_list_without_a_price_ends_the_offer_of_a_known_product(merchant):
-    assert describe(shown_prices.settle_file(merchant, [product(None)], by_id(stored(pair=pair(25, 30))))) is None
+    assert describe(shown_prices.settle_rows(merchant, [product(None)], by_id(stored(pair=pair(25, 30))))) is None
