@@ -33,6 +33,7 @@ SMALLEST_BARE_SIZE = 75  # under “Pack”, a smaller number is a count
 _NUMBER = re.compile(r"[0-9]{1,5}(?:[.,][0-9]{1,4})?")
 _COUNT_AND_SIZE = re.compile(r"0*([1-9][0-9]{0,2})\s*[x×*/]\s*(.+)", re.IGNORECASE)
 _SHORT_MAGNUM = re.compile(r"\bmags?\b\.?", re.IGNORECASE)
+_SHORT_BOTTLE = re.compile(r"\bblles?\b\.?", re.IGNORECASE)  # “bouteille”
 _AFTER_TIMES = "37[.,]5|50|75|150|187|300|375|500|600|750|1500|3000|6000"
 _AFTER_SLASH = "37[.,]5|75|150|375|750|1500"  # fewer, since “12/500” may be the twelfth bottle of an edition
 _IN_TITLE = re.compile(
@@ -66,7 +67,7 @@ class SizeCells:
             return self._read_one_size(pair.size)._replace(pack=pair.pack)
         if _NUMBER.fullmatch(cell):
             return self._read_one_size(cell)
-        return Bottles(_spell_magnum(cell))
+        return Bottles(spell_out(cell))
 
     def read_pack(self, cell: str) -> Bottles:
         """Reads a cell of a column for the bottles in a case. It has a size only if the cell may state one."""
@@ -81,7 +82,7 @@ class SizeCells:
         if _NUMBER.fullmatch(cell) and (count is None or count >= SMALLEST_BARE_SIZE) and try_read_packing(cell):
             return self.read_size(cell)._replace(pack="1")
 
-        cell = _spell_magnum(cell)
+        cell = spell_out(cell)
         bottles = read_pack(cell)
         may_be_unknown_size = self._has_sizes and bottles.unclear and is_text(cell) and not read_unit_cell(cell).per
         return bottles._replace(size=cell) if names_size(cell) or may_be_unknown_size else bottles
@@ -103,7 +104,7 @@ class SizeCells:
         """Adds the column's unit to a bare number, unless the number has that unit anyway."""
         number = _find_bare_number(text)
         if not number:
-            return Bottles(_spell_magnum(text))
+            return Bottles(spell_out(text))
         unit = self._unit or self._units.find(number)
         if not unit:
             return Bottles(text, unclear=UNIT_MISSING)
@@ -194,5 +195,6 @@ def _find_number_without_usual_unit(cell: str) -> str:
     return "" if find_usual_unit(number) else number
 
 
-def _spell_magnum(text: str) -> str:
-    return _SHORT_MAGNUM.sub("magnum", text)
+def spell_out(text: str) -> str:
+    """Writes out the short words for sizes that only a cell may have, and no name: “Mag” and “Blle”."""
+    return _SHORT_BOTTLE.sub("bottle", _SHORT_MAGNUM.sub("magnum", text))

@@ -4,5 +4,6 @@ about_columns    collects the questions of a sheet
 other_readings   asks which column is the price or the name, and whether a price is for a case
 rivals           compares an unused column with the one that got its kind
 unused_columns   decides whether an unused column could change an offer
+size_words       finds a column with the merchant's own words for sizes
 last_reading     reads a known sender's file as before, until the answer
 """

@@ -14,6 +14,7 @@ from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.questions.rivals import find_contradicting
+from pricing.catalogues.readers.questions.size_words import find_size_words
 from pricing.catalogues.readers.questions.unused_columns import find_topic
 from pricing.tables.columns import Column, Evidence
 
@@ -32,8 +33,8 @@ class Question(NamedTuple):
     """A question about the column at `place`, or about the whole sheet.
 
     `is_about_change`: if the last file did not raise it, the cells now say something that the offers would lack.
-    `is_about_reading`: we use the column, but another reading of the sheet gives other offers. That reading may use
-    the columns at `rivals` instead.
+    `is_about_reading`: another reading of the column gives other offers, which stops a known sheet only if the column
+    is new. That reading may use the columns at `rivals` instead.
     """
 
     place: int | None
@@ -57,6 +58,8 @@ def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) 
             yield Question(column.place, _ask_about_rival(column, cells, layout), is_about_change=True)
         elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
             yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
+        elif words := find_size_words(column, cells, layout):
+            yield Question(column.place, _ask_about_size_words(column, words), is_about_reading=True)
 
 
 def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:
@@ -118,6 +121,11 @@ def _ask_about_rival(column: Column, cells: Sequence[str], layout: Layout) -> st
 
 def _ask_about_topic(column: Column, cells: Sequence[str], topic: str) -> str:
     return f"Is the column “{column.title}” about {topic}? {give_examples(cells)}"
+
+
+def _ask_about_size_words(column: Column, words: Sequence[str]) -> str:
+    question = _ask_about_topic(column, words, TOPICS[ColumnKind.SIZE])
+    return f"{question} If so, choose “{LABELS[ColumnKind.SIZE]}”."
 
 
 def give_examples(cells: Sequence[str]) -> str:

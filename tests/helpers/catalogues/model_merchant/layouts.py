@@ -16,6 +16,7 @@ class Sizes(Enum):
     BOTH_UNDER_PACK = auto()
     BOTH_UNDER_UNKNOWN_NAME = auto()
     BOTH_IN_NAME = auto()
+    OWN_WORDS = auto()
 
 
 class Prices(Enum):
@@ -30,7 +31,7 @@ class Prices(Enum):
     PLAIN_FOR_CASE = auto()
 
 
-WITHOUT_CASES = (Sizes.SIZE_ALONE, Sizes.HEADING_ALONE)
+WITHOUT_CASES = (Sizes.SIZE_ALONE, Sizes.HEADING_ALONE, Sizes.OWN_WORDS)
 IN_OWN_COLUMN = (Sizes.SIZE_ALONE, Sizes.TWO_COLUMNS)
 IN_TEXT = (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN, Sizes.BOTH_IN_NAME)
 IN_ONE_CELL = (Sizes.BOTH_UNDER_SIZE, Sizes.BOTH_UNDER_PACK, Sizes.BOTH_UNDER_UNKNOWN_NAME, Sizes.BOTH_IN_NAME)
@@ -76,7 +77,7 @@ class ListLayout:
         """Returns whether a person could read the list, or all but a few rows, without asking its merchant."""
         has_many_cases = self.sizes not in WITHOUT_CASES and not self.is_long
         may_be_for_case = self.prices in PLAIN and has_many_cases
-        return not (may_be_for_case or self.has_past_price)
+        return not (may_be_for_case or self.has_past_price or self.sizes is Sizes.OWN_WORDS)
 
     @property
     def says_what_is_sold(self) -> bool:
@@ -118,7 +119,7 @@ def choose_layout(random: Random) -> ListLayout:
 
 
 def _choose_place_of_unit(sizes: Sizes, random: Random) -> str:
-    if sizes in (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN):
+    if sizes in (Sizes.HEADING_ALONE, Sizes.NAME_AND_COLUMN, Sizes.OWN_WORDS):
         return "cell"
     if sizes in IN_OWN_COLUMN:
         return random.choice(("cell", "header", "next column", "nowhere", "nowhere"))
@@ -129,6 +130,8 @@ def _choose_place_of_unit(sizes: Sizes, random: Random) -> str:
 
 def _list_honest_prices(sizes: Sizes, *, says_what_is_sold: bool) -> list[Prices]:
     """Leaves out what would mislead a person too. By the manual, the size `6 x 75cl` has the price of all six."""
+    if sizes is Sizes.OWN_WORDS:  # a plain price is judged before our questions are answered too
+        return [Prices.BOTTLE, Prices.BOTTLE_BY_TITLE]
     if sizes in WITHOUT_CASES:
         return [Prices.BOTTLE, Prices.BOTTLE_BY_TITLE, Prices.PLAIN_FOR_BOTTLE]
     if sizes in IN_ONE_CELL and sizes is not Sizes.BOTH_UNDER_PACK and says_what_is_sold:

@@ -29,6 +29,7 @@ WORDS = {
     "count": ("Bottles per case", "VPE", "Colisage"),
     "pack": ("Pack", "VPE", "Colisage"),
     "unknown": ("Fmt", "Abf.", "Cond."),
+    "type": ("Type", "Art", "Type"),
     "price": ("Price", "Preis", "Prix"),
     "bottle price": ("Bottle price", "Flaschenpreis", "Prix bouteille"),
     "case price": ("Case price", "Kistenpreis", "Prix caisse"),
@@ -51,6 +52,8 @@ UNITS_ML = {"ml": 1, "cl": 10, "l": 1_000}
 UNIT_SPELLINGS = {"ml": ("ml", "ML"), "cl": ("cl", "cl."), "l": ("l", "Ltr", "Liter")}
 SIZE_NAMES = {375: ("Half", "halves"), 1_500: ("Magnum", "Mag", "Mags"), 3_000: ("Double Magnum",)}
 UNREADABLE_SIZE = "Grd Fmt"
+KNOWN_WORDS = {750: "Blle", 1_500: "Magnum"}
+OWN_WORDS = {375: "DBt", 500: "Pot", 3_000: "DMg", 5_000: "Jé", 6_000: "Imp", 15_000: "Nab"}
 Cell = str | int | Decimal
 
 
@@ -97,7 +100,8 @@ def write_list(layout: ListLayout, random: Random) -> WrittenList:
             heading = _write_volume(row.stock.size_ml, layout)
             lines.append([heading])
         lines.append([own_cells[column] for column in columns])
-        is_readable = row.is_readable and not _has_two_sizes(own_cells, layout)
+        has_own_word = own_cells.get("type") in OWN_WORDS.values()
+        is_readable = row.is_readable and not has_own_word and not _has_two_sizes(own_cells, layout)
         by_line[len(lines)] = row._replace(is_readable=is_readable)
     return WrittenList(_write_file(lines, layout), by_line, _list_answers(layout))
 
@@ -196,6 +200,8 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
         size = row.bare_size
     elif not row.is_readable:
         size = UNREADABLE_SIZE
+    elif layout.sizes is Sizes.OWN_WORDS:
+        size = (KNOWN_WORDS | OWN_WORDS)[size_ml]
     elif layout.has_size_names and size_ml in SIZE_NAMES:
         is_in_name = layout.sizes is Sizes.NAME_AND_COLUMN
         size = SIZE_NAMES[size_ml][0] if is_in_name else random.choice(SIZE_NAMES[size_ml])
@@ -212,6 +218,7 @@ def _write_sizes(row: WrittenRow, layout: ListLayout, random: Random) -> dict[st
         Sizes.BOTH_UNDER_PACK: {"pack": size},
         Sizes.BOTH_UNDER_UNKNOWN_NAME: {"unknown": size},
         Sizes.BOTH_IN_NAME: {"name": size},
+        Sizes.OWN_WORDS: {"type": size},
     }
     cells = by_place[layout.sizes]
     if layout.unit_in == "next column":
@@ -256,6 +263,7 @@ def _list_answers(layout: ListLayout) -> dict[str, str]:
         "last year": "",
         "price": "price" if layout.prices in FOR_CASE else "bottle_price",
         "unknown": "size",
+        "type": "size",
         "count": "pack",
         "pack": "pack",
     }

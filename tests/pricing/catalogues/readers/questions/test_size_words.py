@@ -1,0 +1,75 @@
+"""We ask whether a column with a few words is the size, and a word that we cannot read then gets no offer."""
+
+from tests.helpers.catalogues.small_lists import (
+    ASKS,
+    UNUSED,
+    case,
+    cases,
+    choose,
+    lines,
+    read,
+    read_last_column,
+    read_offers,
+    read_sheets,
+    with_columns,
+)
+
+OWN_WORDS = "Bt.; DBt; Magnum; Pot; Nab"
+
+
+def notes(count):
+    return "; ".join(f"note {letter}" for letter in "abcdefghijklm"[:count])
+
+
+@cases(
+    case("a magnum among own words", with_columns(f"Extra: {OWN_WORDS}"), UNUSED, ASKS),
+    case("a short magnum among own words", with_columns("Extra: Std; Mag; DBt"), UNUSED, ASKS),
+    case("a volume among own words", with_columns("Extra: Std; 150cl; DBt"), UNUSED, ASKS),
+    case("a magnum in a category", with_columns(f"Type: {OWN_WORDS}"), "category", ASKS),
+    case("an own word among bottles", with_columns("Type: Blle; Blle; DBt"), "category", ASKS),
+    case("only bottles", with_columns("Type: Blle; Blle; Bottle"), "category"),
+    case("as many notes as bottles", with_columns("Extra: Bottle; new"), UNUSED),
+    case("no size", with_columns("Type: Red; White; Demi-sec"), "category"),
+    case("a number among words", with_columns("Extra: new; 150; rare"), UNUSED),
+    case("a case among notes", with_columns(f"Extra: 3 magnums; {notes(6)}"), UNUSED),
+    case("twelve words", with_columns(f"Extra: Magnum; {notes(11)}"), UNUSED, ASKS),
+    case("thirteen words", with_columns(f"Extra: Magnum; {notes(12)}"), UNUSED),
+    case("another column has the size", with_columns("Size: 75cl; 75cl; 150cl", "Type: a; b; Magnum"), "category"),
+    case("servings", with_columns(f"Serving: {OWN_WORDS}"), UNUSED),
+    case("a producer", with_columns("Producer: Hollin; Marten; Magnum"), "producer"),
+    case("answered with no", with_columns(f"Type: {OWN_WORDS}"), "category", chosen_columns=choose(type="category")),
+)
+def test_a_column_with_a_few_words_may_be_the_size(data, settings, expected):
+    assert read_last_column(data, **settings) == expected
+
+
+def test_the_question_names_the_sizes_and_gives_no_advice_to_add_them_to_the_name():
+    rows = ("DBt;25", "Pot;30", "Nab;990", "Blle;48", "Magnum;99")
+    data = "Wine;Category;Type;Price | " + " | ".join(f"Hollin Barolo 2019;Red wine;{row}" for row in rows)
+    assert read(lines(data)).questions == [
+        "Is the column “Type” about the bottle size? It has values such as “Blle”, “Magnum”, “DBt”."
+        " If so, choose “Bottle size”."
+    ]
+
+
+@cases(
+    case(
+        "own words",
+        with_columns("Type: Blle; Magnum; 1/2 blle; DBt; Dbl Blle"),
+        *("70 for 750 ml", "70 for 1500 ml", "70 for 375 ml", "waits: size", "waits: size"),
+        chosen_columns=choose(type="size"),
+    ),
+)
+def test_after_the_answer_a_word_that_we_cannot_read_gets_no_offer(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+@cases(
+    case("a new sender", with_columns(f"Type: {OWN_WORDS}"), True),
+    case("a known column", with_columns(f"Type: {OWN_WORDS}"), False, before=with_columns("Type: Red; White")),
+    case("a new column", with_columns(f"Type: {OWN_WORDS}"), True, before="Wine;Price | Barolo 2019;70"),
+)
+def test_the_question_stops_a_file_only_if_the_column_is_new(data, settings, expected):
+    last_sheets = read_sheets(lines(settings["before"])) if settings else ()
+    [sheet] = read(data, last_sheets=last_sheets).sheets
+    assert (len(sheet.questions), [sheet.waits]) == (1, expected)
