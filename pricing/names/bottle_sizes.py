@@ -148,6 +148,11 @@ def may_name_case(title: str) -> bool:
     return any(map(_may_be_about_case, title.split()))
 
 
+def pick_case_words(title: str) -> str:
+    """Returns the words of a title that may be about a case: “(OWC 6)” for “Talbot 2016 (OWC 6)”. It is quick."""
+    return " ".join(filter(_may_be_about_case, title.split()))
+
+
 @lru_cache(maxsize=20_000)
 def _may_be_about_case(word: str) -> bool:
     return bool(_ABOUT_CASE.search(fold(word).replace("×", "x")))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from pricing import labels
 from pricing.catalogues.readers.cells.packs import is_pack, try_find_packing, try_read_packing
 from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow
 from pricing.names.bottle_sizes import UNIT_MISSING, may_name_case
@@ -64,6 +65,14 @@ def _read(row: RawRow, *, is_per_bottle: bool) -> ListingDetails:
         is_per_bottle=is_per_bottle,
         is_vintage_selected=row.vintage_from == FROM_OPTION,
     )
+    if row.unclear == labels.BOTTLE_OR_WHOLE_CASE and not _is_case_of_one_wine(row, details):
+        return details  # unclear_cases.py has marked the row without reading its whole name
     if row.unclear:
         return replace(details, packing=None, unclear=f"size: {row.unclear}")
     return details
+
+
+def _is_case_of_one_wine(row: RawRow, details: ListingDetails) -> bool:
+    if details.unclear or not details.terms.is_case:
+        return False
+    return not (is_mixed_case(details) and read_details_per_bottle(row).terms.is_case)

@@ -6,16 +6,17 @@ Some merchants mean the whole case by “Talbot (OWC 6)” or `12/750`, and othe
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 from pricing import labels
 from pricing.catalogues.readers.building.listing_details import read_details, read_details_per_bottle
 from pricing.catalogues.readers.cells.case_wording import CaseWording, classify_pack, classify_size, classify_text
-from pricing.catalogues.readers.cells.packs import is_pack
+from pricing.catalogues.readers.cells.packs import Bottles, is_pack, names_pack
 from pricing.catalogues.readers.cells.prices import estimate_amount
 from pricing.catalogues.readers.cells.sizes import split_count
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow
-from pricing.names.bottle_sizes import may_name_case
+from pricing.names.bottle_sizes import may_name_case, pick_case_words
 from pricing.names.products import is_wine
 from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence
@@ -58,10 +59,7 @@ class CaseRows:
         if column is None:
             return row
 
-        details = read_details(row)
-        if not details.unclear:
-            if not details.terms.is_case or read_details_per_bottle(row).terms.is_case:  # a bottle, or a mixed case
-                return row
+        if not row.unclear and _may_be_case(row):
             row = row._replace(unclear=labels.BOTTLE_OR_WHOLE_CASE)
 
         may_ask = not (per or self._is_documented)
@@ -113,9 +111,21 @@ def is_unit_chosen(price: Column, settings: FileSettings) -> bool:
     return price.evidence is Evidence.CHOICE
 
 
+def _may_be_case(row: RawRow) -> bool:
+    """Avoids reading the row's whole name, which takes longer than all the rest. `read_details` has the last word."""
+    if Bottles(row.size, row.pack).is_case or _words_name_case(pick_case_words(row.title)):
+        return True
+    return read_details(row).terms.is_case
+
+
+@lru_cache(maxsize=5_000)
+def _words_name_case(words: str) -> bool:
+    return names_pack(words)
+
+
 def _waits_for_answer(row: RawRow) -> bool:
-    """Returns whether a row without an offer is a wine that a price per bottle would give one."""
-    if not estimate_amount(row.price):
+    """Returns whether a row has no offer, and is a wine that a price per bottle would give one."""
+    if not estimate_amount(row.price) or not read_details(row).unclear:
         return False
     as_bottle = read_details_per_bottle(row)
     return not (as_bottle.terms.is_case or as_bottle.unclear) and is_wine(as_bottle) is not False

@@ -78,7 +78,8 @@ class ExampleRows:
         self._currencies.update(filter(None, (row.currency or _read_signs(row.price) for row in priced)))
         self._batch = []
 
-        ranked = sorted(priced, key=lambda row: _read_amount(row.price, style) / count_bottles(row))
+        clear = [row for row in priced if not row.unclear]
+        ranked = sorted(clear, key=lambda row: _read_amount(row.price, style) / count_bottles(row))
         if cheapest := next(filter(_may_be_offer, ranked), None):
             self._extremes = [cheapest, next(filter(_may_be_offer, reversed(ranked)))]
 

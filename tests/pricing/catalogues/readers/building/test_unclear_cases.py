@@ -3,10 +3,12 @@
 import pytest
 
 from pricing import labels
+from pricing.catalogues.readers.building import listing_details
 from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.names.listed import DIFFERENT_SIZES
 from tests.helpers.catalogues.columns import table
 from tests.helpers.catalogues.reading import take
+from tests.helpers.catalogues.small_lists import ASKS, case, cases, read_offers
 
 WAITS = f"size: {labels.BOTTLE_OR_WHOLE_CASE}"
 
@@ -126,3 +128,41 @@ def test_a_documented_format_has_no_question_but_its_terse_case_waits():
 def test_a_size_without_a_clear_unit_is_no_reason_to_ask_about_the_price():
     taken = take(table("Wine;Pack;Price", "Marten Rioja 2019;1x75;14", "Halmos Tokaji 2017;1x500;45"))
     assert ([bool(row.unclear) for row in taken.raw], taken.questions) == ([False, True], [])
+
+
+@cases(
+    case("a case in the cells", "Wine;Pack;Price | Barolo 2019;6;60", "waits: bottle or case", ASKS),
+    case("a case in a few words", "Wine;Price | Barolo 2019 (OWC 6);60", "waits: bottle or case", ASKS),
+    case("a case in the whole name", "Wine;Price | Barolo 2019 6 bottles;60", "waits: bottle or case", ASKS),
+    case(
+        "words that only look like a case", "Wine;Price | Duval Brut No. 24 with Gift Box;60", "60 for 750 ml, gift box"
+    ),
+    case(
+        "another size in the name",
+        "Wine;Size;Pack;Price | Barolo 2019 Magnum;50cl;6;60",
+        "waits: different sizes",
+        ASKS,
+    ),
+    case("a mixed case", "Wine;Pack;Price | Barolo Mixed Case of 6;6;60", "60 for 6 x 750 ml"),
+    case("two years, and a pack", "Wine;Pack;Price | Barolo 2018 2019;6;60", "waits: bottle or case", ASKS),
+)
+def test_the_whole_name_decides_whether_a_row_waits(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+@pytest.mark.parametrize("row", ["Hollin Barolo {};6;60", "Hollin Barolo {} (OWC 6);1;60"])
+def test_a_longer_list_of_rows_that_wait_has_no_more_names_read(monkeypatch, row):
+    titles = []
+    read_listing = listing_details.read_listing
+
+    def note(title, **fields):
+        titles.append(title)
+        return read_listing(title, **fields)
+
+    def count_readings(rows):
+        titles.clear()
+        take(table("Wine;Pack;Price", *(row.format(year) for year in range(2020 - rows, 2020))))
+        return len(titles)
+
+    monkeypatch.setattr(listing_details, "read_listing", note)
+    assert count_readings(60) == count_readings(120) > 0

@@ -55,7 +55,7 @@ def test_the_question_names_the_sizes_and_gives_no_advice_to_add_them_to_the_nam
 @cases(
     case(
         "own words",
-        with_columns("Type: Blle; Magnum; 1/2 blle; DBt; Dbl Blle"),
+        with_columns("Type: Blle; Magnum; Demi-blle; DBt; Dbl Blle"),
         *("70 for 750 ml", "70 for 1500 ml", "70 for 375 ml", "waits: size", "waits: size"),
         chosen_columns=choose(type="size"),
     ),
