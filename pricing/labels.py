@@ -91,7 +91,9 @@ NAME_TOO_LONG = "The name has more than {limit} characters."
 COLUMNS_UNCLEAR = "{questions} Nothing was imported. Rename or remove the columns, or choose them once in the admin."
 FILE_CORRECTED = "The columns were changed, so offers that this file no longer gives were withdrawn."
 FILE_READ_AS_BEFORE = "We have questions about this file. Until they are answered, we read it like your earlier files."
-COLUMNS_IN_QUESTION = "The price list “{name}” of {shop} is imported as before, but may be misread. {question}"
+COLUMNS_IN_QUESTION = (
+    "The price list “{name}” of {shop} may be misread. Rows that gave no offer: {count:,} of {rows:,}. {question}"
+)
 CHECK_COLUMNS = "Check the columns of the price list of {shop}"
 COLUMNS_NOT_SAVED = "Nothing was saved. Please correct the fields below."
 COLUMNS_NOT_SHOWN = "We cannot show the offers yet. Please correct the fields below."
@@ -99,6 +101,10 @@ NO_SHEET_CHOSEN = "Nothing was saved. Choose at least one sheet to import."
 COLUMNS_SAVED = "The columns were saved. They apply to the merchant’s next file."
 COLUMNS_SAVED_FOR_PREVIEW = "The columns were saved. Check the new preview, and then follow the shop."
 COLUMNS_IMPORTING = "The columns were saved, and the file is being imported with them."
+UNIT_NOT_CHOSEN = (
+    "Rows with a case get no offer, because you have not said whether the price is for one bottle or the whole case."
+    " Answer under “Choose columns”."
+)
 UNUSED_AMOUNTS = "Unused columns with amounts: {columns}. Check whether customers pay one of these."
 CASE_ROWS = (
     "Rows that name a case: {count}. We read each price as that of the whole case. If it is for one bottle, the column"

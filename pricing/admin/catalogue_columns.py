@@ -5,21 +5,23 @@ A small workbook is on one page. Of a large one, a page has one sheet, or a part
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import zip_longest
-from typing import Any
+from typing import Any, NamedTuple
 
 from django import forms
-from django.contrib import admin
+from django.contrib import admin, messages
 from django.core.paginator import Paginator
+from django.forms.boundfield import BoundWidget
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.template.response import TemplateResponse
 from django.utils import timezone
 
 from pricing import labels
-from pricing.catalogues import column_choices, sheet_summaries
+from pricing.catalogues import column_choices, example_offers, sheet_summaries
+from pricing.catalogues.column_choices import SheetChoice
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
@@ -28,24 +30,39 @@ from pricing.column_choice import ColumnChoiceForm
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
 from pricing.tables.columns import Column, Evidence
+from pricing.tables.headers import PER_BOTTLE, PER_CASE
 from pricing.tables.sheets import Row
 
 MAX_COLUMNS_ON_PAGE = 80
 MAX_SHEETS_ON_PAGE = 20
 COLUMNS_IN_PART = MAX_COLUMNS_ON_PAGE // 2  # of a wide sheet, beside those that each part shows
 StoredSheet = Mapping[str, Any]  # see catalogues/readers/report/sheets.py
+UNIT_LABELS = {PER_BOTTLE: "One bottle", PER_CASE: "The whole case"}
+KIND_OF_ANSWER = {PER_BOTTLE: ColumnKind.BOTTLE_PRICE, PER_CASE: ColumnKind.CASE_PRICE}
+
+
+class UnitAnswer(NamedTuple):
+    """A radio button for what the price is for, and the offer that it would give one row."""
+
+    button: BoundWidget
+    offer: example_offers.ShownOffer | None
 
 
 class SheetForm(ColumnChoiceForm):
-    """Chooses the columns of one of `CatalogueFile.sheets`, and whether it is imported if there are others."""
+    """Chooses the columns of one of `CatalogueFile.sheets`, and whether it is imported if there are others.
+
+    The field `unit` answers the `unit_question`. It proposes no answer, since a wrong one gives false prices.
+    """
 
     def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
         self.sheet = sheet
         self.result: sheet_summaries.SheetSummary | None = None  # of the present choice
-        self.questions = sheet["questions"][:MAX_COLUMNS_ON_PAGE]
+        self.unit_question: Mapping[str, Any] | None = sheet.get("unit_question")  # older reports have none
         self.all_columns = [
             Column(place, column["name"], column["used_as"]) for place, column in enumerate(sheet["columns"])
         ]
+        if self.unit_question:  # “Price per bottle”, which a title may have suggested, would be an answer
+            self.all_columns = _change_kind(self.all_columns, ColumnKind.BOTTLE_PRICE, ColumnKind.PRICE)
         always, others = _split_columns(self.all_columns, sheet)
         self.part = Paginator(others, COLUMNS_IN_PART).get_page(part)
         columns = sorted((*always, *self.part), key=lambda column: column.place)
@@ -53,12 +70,46 @@ class SheetForm(ColumnChoiceForm):
         rows = [Row(0, list(cells)) for cells in examples]
         kinds = [replace(kind, several=kind.key in SEVERAL_KINDS) for kind in TABLES[Format(sheet["format"])].kinds]
         super().__init__(data, columns=columns, rows=rows, kinds=kinds, prefix=prefix)
+        self.fields["unit"] = forms.ChoiceField(
+            choices=list(UNIT_LABELS.items()), widget=forms.RadioSelect, initial="", required=False
+        )
         if not is_only:
             is_offered = bool(sheet["questions"]) or not sheet["skipped"]
             self.fields["is_read"] = forms.BooleanField(label="Import this sheet", required=False, initial=is_offered)
 
-    def choice(self) -> list[Column] | None:
-        """Returns what the person has sent, or else what the form proposes. None leaves the sheet out."""
+    @property
+    def answer(self) -> str:
+        """Returns what the person has said that the price is for, or ""."""
+        return str(self.cleaned_data.get("unit", "")) if self.is_bound else ""
+
+    def questions(self) -> list[str]:
+        """Returns the sheet's questions, except the one that has its own buttons."""
+        questions: list[str] = self.sheet["questions"][:MAX_COLUMNS_ON_PAGE]
+        if self.unit_question:
+            return [text for text in questions if not text.startswith(self.unit_question["text"])]
+        return questions
+
+    def unit_answers(self) -> Iterator[UnitAnswer]:
+        assert self.unit_question is not None
+        for button in self["unit"]:
+            offer = self.unit_question["offers"].get(button.data["value"])
+            yield UnitAnswer(button, example_offers.show(offer) if offer else None)
+
+    def choice(self, answer: str) -> SheetChoice | None:
+        """Returns the columns with an answer for what the price is for. None leaves the sheet out."""
+        columns = self._list_columns()
+        if columns is None:
+            return None
+        if answer == PER_BOTTLE:
+            columns = _change_kind(columns, ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
+        return SheetChoice(columns, is_for_case=answer == PER_CASE)
+
+    def lacks_answer(self) -> bool:
+        """Returns whether the form has a plain price, and does not say what that is for."""
+        return not self.answer and any(column.kind == ColumnKind.PRICE for column in self._list_columns() or ())
+
+    def _list_columns(self) -> list[Column] | None:
+        """Returns what the person has sent, or else what the form proposes."""
         if "is_read" in self.fields and not self["is_read"].value():
             return None
         if self.is_bound:
@@ -69,7 +120,7 @@ class SheetForm(ColumnChoiceForm):
         return [chosen.get(column.place, column) for column in self.all_columns]
 
     def clean(self) -> None:
-        if (columns := self.choice()) is None:
+        if (columns := self._list_columns()) is None:
             return
         super().clean()
         kinds = {column.kind for column in columns}
@@ -81,6 +132,17 @@ class SheetForm(ColumnChoiceForm):
             self.add_error(None, "Choose only one price. You can add a price per case beside it.")
         if set(PRODUCER_KINDS) <= kinds:
             self.add_error(None, "Choose only one column with the producer.")
+        if self.answer and not _fits_answer(kinds, self.answer):
+            self.add_error(None, "Your answer and the price’s column disagree. Use that column as “Price”.")
+
+
+def _change_kind(columns: Sequence[Column], old: ColumnKind, new: ColumnKind) -> list[Column]:
+    return [replace(column, kind=new) if column.kind == old else column for column in columns]
+
+
+def _fits_answer(kinds: set[str], answer: str) -> bool:
+    price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
+    return price_kind in (ColumnKind.PRICE, KIND_OF_ANSWER[answer])
 
 
 def _split_columns(columns: Sequence[Column], sheet: StoredSheet) -> tuple[list[Column], list[Column]]:
@@ -123,8 +185,8 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         error = labels.COLUMNS_NOT_SAVED if is_saving else labels.COLUMNS_NOT_SHOWN
     elif not is_saving:
         trial_error = _try_out(file, sheet_forms)
-    elif has_other_sheets or any(form.choice() for form in sheet_forms):
-        return _save(model_admin, request, file, _collect_choices(sheet_forms))
+    elif has_other_sheets or any(_collect_choices(sheet_forms).values()):
+        return _save(model_admin, request, file, sheet_forms)
     else:
         error = labels.NO_SHEET_CHOSEN
     context = {
@@ -141,26 +203,41 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
 
 
 def _collect_choices(sheet_forms: Sequence[SheetForm]) -> column_choices.Choices:
-    return {form.sheet["name"]: form.choice() for form in sheet_forms}
+    return {form.sheet["name"]: form.choice(form.answer) for form in sheet_forms}
 
 
 def _try_out(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> str:
-    """Gives each form the result of its choice. Returns why there is none, or ""."""
+    """Gives each form the result of its choice, and the question that its columns raise. Returns why not, or ""."""
+    without_answers = {form.sheet["name"]: form.choice("") for form in sheet_forms}
     try:
-        sheets = column_choices.try_out(file, _collect_choices(sheet_forms))
+        sheets = unanswered = column_choices.try_out(file, without_answers)
+        if any(form.answer for form in sheet_forms):
+            sheets = column_choices.try_out(file, _collect_choices(sheet_forms))
     except FileRefusedError as refusal:
         return str(refusal)
     results = {result.name: result for result in sheet_summaries.summarize(sheets)}
+    unit_questions = {sheet["name"]: sheet["unit_question"] for sheet in unanswered}
     for form in sheet_forms:
         form.result = results.get(form.sheet["name"])
+        form.unit_question = unit_questions.get(form.sheet["name"])
     return ""
 
 
+def _leaves_rows_waiting(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> bool:
+    """Returns whether some rows will wait because nobody has said what their price is for."""
+    unanswered = [form for form in sheet_forms if form.lacks_answer()]
+    if unanswered:
+        _try_out(file, sheet_forms)  # other columns may raise the question
+    return any(form.unit_question for form in unanswered)
+
+
 def _save(
-    model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile, choices: column_choices.Choices
+    model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile, sheet_forms: Sequence[SheetForm]
 ) -> HttpResponse:
     source = PriceSource.objects.filter(pk=(file.settings or {}).get("source", 0)).first()
-    again = column_choices.choose(file, choices, now=timezone.now())
+    if _leaves_rows_waiting(file, sheet_forms):
+        model_admin.message_user(request, labels.UNIT_NOT_CHOSEN, messages.WARNING)
+    again = column_choices.choose(file, _collect_choices(sheet_forms), now=timezone.now())
     model_admin.log_change(request, file, "Chose the columns.")
     if source and source.followed_at is None:
         source_services.renew_preview(source=source, now=timezone.now())

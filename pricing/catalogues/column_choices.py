@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from datetime import datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.conf import settings
 from django.db import transaction
@@ -15,13 +15,26 @@ from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
+from pricing.catalogues.readers.columns.saved_choices import UNANSWERED, SheetChoices, find_sheet_choices, is_unanswered
+from pricing.catalogues.readers.options import ColumnKind
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 
-# All columns by the sheet's name; only those with Evidence.CHOICE were chosen. None leaves a sheet out.
-Choices = Mapping[str, Sequence[Column] | None]
 MAX_TRIAL_SECONDS = 10  # a person waits for the page
+
+
+class SheetChoice(NamedTuple):
+    """All columns of a sheet; only those with Evidence.CHOICE were chosen.
+
+    `is_for_case`: the person has said now that a plain price is for the whole case.
+    """
+
+    columns: Sequence[Column]
+    is_for_case: bool
+
+
+Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
 
 
 def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
@@ -75,8 +88,16 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
 
 def _update_settings(stored: CatalogueSettings, choices: Choices) -> None:
     """Puts the choices into the merchant's settings, in memory."""
-    for name, columns in choices.items():
-        stored.chosen_columns[name] = columns and _add_choices(stored.chosen_columns.get(name) or {}, columns)
+    earlier = dict(stored.chosen_columns)
+    for name, choice in choices.items():
+        if choice is None:
+            stored.chosen_columns[name] = None
+            continue
+        kinds = _add_choices(earlier.get(name) or {}, choice.columns)
+        if not choice.is_for_case:
+            is_overruled = ColumnKind.PRICE in stored.columns
+            kinds = _leave_unanswered(kinds, {} if is_overruled else find_sheet_choices(earlier, name))
+        stored.chosen_columns[name] = kinds
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
 
 
@@ -98,9 +119,21 @@ def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[
     return {key: kind for key, kind in earlier.items() if key in by_key and kind not in taken} | chosen
 
 
+def _leave_unanswered(kinds: SheetChoices, earlier: SheetChoices) -> dict[str, str]:
+    """Notes that nobody has said what a plain price is for, unless an earlier answer for its column stays."""
+    noted = {}
+    for key, kind in kinds.items():
+        was_answered = earlier.get(key) == ColumnKind.PRICE and not is_unanswered(earlier, key)
+        if kind == ColumnKind.PRICE and not was_answered:
+            noted[UNANSWERED + key] = kind
+        else:
+            noted[key] = kind
+    return noted
+
+
 def _agrees(kind: str, name: str, choices: Choices) -> bool:
     """Returns whether an entry of the setting `columns`, which would override the choices, says the same."""
-    chosen = [
-        (each.kind, normalize_name(each.name)) for columns in choices.values() for each in columns or () if each.kind
-    ]
+    chosen = []
+    for choice in filter(None, choices.values()):
+        chosen += [(column.kind, normalize_name(column.name)) for column in choice.columns]
     return kind not in PRICE_KINDS and (kind, normalize_name(name)) in chosen

@@ -8,14 +8,16 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from pricing import labels
+from pricing.catalogues.readers.building.listing_details import price_for_bottle, price_for_case
 from pricing.catalogues.readers.report.examples import PickedRow
-from pricing.catalogues.readers.rows import RejectedRow
+from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import format_volume
 from pricing.names.display_names import with_producer
 from pricing.names.listed import ListedPrice
 from pricing.names.products import is_mixed_case, is_wine
+from pricing.tables.headers import PER_BOTTLE, PER_CASE
 
 MAX_NAME_LENGTH = 120
 MAX_CELL_LENGTH = 40
@@ -54,6 +56,15 @@ def describe(picked: PickedRow, interpreter: RowInterpreter, now: datetime) -> d
     bottle_price = details.terms.per_bottle(read.price)
     note = f"{_describe_case(picked)} {_describe_rank(picked)}".strip()
     return example | {"bottle_price": str(bottle_price), "currency": read.currency, "note": note}
+
+
+def describe_answers(row: RawRow, interpreter: RowInterpreter, now: datetime) -> dict[str, dict[str, Any]]:
+    """Returns a row's offer under each answer to “bottle or case?”, as examples are stored."""
+    by_answer = {PER_BOTTLE: price_for_bottle(row), PER_CASE: price_for_case(row)}
+    offers = {}
+    for answer, answered in by_answer.items():
+        offers[answer] = describe(PickedRow(answered, is_cheapest=False, is_dearest=False), interpreter, now)
+    return offers
 
 
 def show(example: Mapping[str, Any]) -> ShownOffer:

@@ -1,4 +1,4 @@
-"""Asks operators about the columns of price lists that are imported as before, although we now doubt that reading."""
+"""Asks operators about the columns of price lists that are imported although we have a question about them."""
 
 from __future__ import annotations
 
@@ -29,11 +29,14 @@ def find_open_questions(now: datetime) -> Iterator[Condition]:
     )
     rows = (
         files.exclude(settings__question="")
+        .annotate(without_offer=F("unmatched") + F("rejected") + F("unread"), all_rows=F("rows") + F("unread"))
         .order_by("merchant")
-        .values_list("merchant", "merchant__name", "name", "settings__question")
+        .values_list("merchant", "merchant__name", "name", "settings__question", "without_offer", "all_rows")
     )
-    for merchant_id, shop, name, question in rows:
-        summary = labels.COLUMNS_IN_QUESTION.format(name=name, shop=shop, question=question)
+    for merchant_id, shop, name, question, without_offer, all_rows in rows:
+        summary = labels.COLUMNS_IN_QUESTION.format(
+            name=name, shop=shop, count=without_offer, rows=all_rows, question=question
+        )
         yield Condition(ALARM, merchant_id, WARN, summary, labels.CHECK_COLUMNS.format(shop=shop))
 
 

@@ -173,7 +173,7 @@ class CatalogueReader:
 
     def sheets(self) -> list[dict[str, Any]]:
         """Returns how the sheets were read, for `CatalogueFile.sheets`."""
-        return [asdict(sheet) | {"examples": self._describe_examples(sheet)} for sheet in self._sheets]
+        return [self._describe_sheet(sheet) for sheet in self._sheets]
 
     def require_answers(self) -> None:
         """Raises FileRefusedError if a person must decide how the file is read."""
@@ -199,15 +199,24 @@ class CatalogueReader:
             cells = ", ".join(error.cells[:5])
             raise FileRefusedError(f"{error} For example: {cells}. Nothing was imported.") from None
 
-    def _describe_examples(self, sheet: SheetReport) -> list[dict[str, Any]]:
-        """Returns the offers of a sheet's example rows, or none if we do not know how the file writes its prices."""
+    def _describe_sheet(self, sheet: SheetReport) -> dict[str, Any]:
+        """Replaces the sheet's example rows by their offers, or by none if we cannot read the file's prices."""
+        interpreter, now = self._find_interpreter(), self._file.as_of
+        described = asdict(sheet) | {"examples": []}
+        if interpreter:
+            described["examples"] = [example_offers.describe(picked, interpreter, now) for picked in sheet.examples]
+        if question := sheet.unit_question:
+            offers = example_offers.describe_answers(question.row, interpreter, now) if interpreter else {}
+            described["unit_question"] = {"text": question.text, "offers": offers}
+        return described
+
+    def _find_interpreter(self) -> RowInterpreter | None:
         if not self._is_read:
-            return []
+            return None
         try:
-            interpreter = self.finish()
+            return self.finish()
         except FileRefusedError:
-            return []
-        return [example_offers.describe(picked, interpreter, self._file.as_of) for picked in sheet.examples]
+            return None
 
     def _with_prices_read(self, batch: list[NumberedRow]) -> list[NumberedRow]:
         rows = [row for n, row in batch if n is not None]

@@ -27,9 +27,14 @@ from pricing.catalogues.readers.questions.about_columns import (
     find_questions,
 )
 from pricing.catalogues.readers.questions.last_reading import LastReading, StoredSheets
-from pricing.catalogues.readers.questions.other_readings import ask_about_name, ask_about_price, ask_about_unit
+from pricing.catalogues.readers.questions.other_readings import (
+    ask_about_name,
+    ask_about_price,
+    ask_about_unit,
+    write_unit_question,
+)
 from pricing.catalogues.readers.report.examples import ExampleRows
-from pricing.catalogues.readers.report.sheets import SheetReport, describe_sheet
+from pricing.catalogues.readers.report.sheets import SheetReport, UnitQuestion, describe_sheet
 from pricing.catalogues.readers.rows import Rows
 from pricing.constants import TAX_UNKNOWN
 from pricing.tables.limits import FileLimits, UnreadableFileError
@@ -112,7 +117,9 @@ class Catalogue:
             yield from self._read_sheet(builder, report)
             questions += self._ask_about_sheet(builder, report, rows_before, repeated_before)
         finally:  # the rows before an error may be imported
-            questions += ask_about_unit(builder.cases, builder.price, rows=report.rows)
+            questions += ask_about_unit(
+                builder.cases, builder.price, rows=report.rows, is_put_off=layout.is_unit_unanswered
+            )
             questions += ask_about_kept(guessed, kept)
             questions += ask_about_lookalikes(layout, builder.lookalikes.by_place)
             for question in questions:
@@ -139,6 +146,9 @@ class Catalogue:
             report.cases = builder.case_examples.count if builder.is_unit_chosen else 0
             doubted = builder.cases.list_examples(report.rows)
             report.examples = examples.pick(also=doubted, cases=builder.case_examples.list_all())
+            if builder.cases.waiting:
+                text = write_unit_question(builder.cases, builder.price)
+                report.unit_question = UnitQuestion(text, builder.cases.pick_example())
 
     def _ask_about_sheet(
         self, builder: RowBuilder, report: SheetReport, rows_before: int, repeated_before: int

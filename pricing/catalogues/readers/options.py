@@ -96,7 +96,7 @@ class FileSettings:
     columns: Mapping[str, str] = field(default_factory=lambda: NO_COLUMNS)  # the name of the column by ColumnKind
     unsaid_size_ml: int | None = None  # the bottle size of rows without one; stored with each file under this name
     open_end: bool = False  # files end without a line break, so that a missing one does not mean a cut-off file
-    # The ColumnKind or "" that a person chose, by sheet name and layout.column_keys. None: the sheet is left out.
+    # The ColumnKind or "" that a person chose, by sheet: see columns/saved_choices.py. None: the sheet is left out.
     chosen_columns: Mapping[str, Mapping[str, str] | None] = field(default_factory=dict)
     shop: str = ""  # the merchant's name, which shop systems fill in as the brand of every product
     merchant_tax: str = TAX_UNKNOWN  # the merchant's own setting; without `tax`, it chooses between price columns

@@ -124,7 +124,7 @@ def test_an_operator_sees_what_each_choice_would_publish_and_the_report_agrees(c
     file = taken(shop, CASES)
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    proposed = client.get(address)
+    proposed = client.post(address, guess | {"sheet0-unit": "case", "show": "Show offers"})
     assert shown_offers(proposed) == [
         ("Hollin Barolo (OWC 6)", "2019", "6 × 75 cl", "$12.00"),
         ("Marten Rioja", "2018", "1.5 l", "$30.00"),
@@ -158,7 +158,8 @@ def test_an_operator_sees_that_a_price_per_bottle_would_be_that_of_a_case(client
     file = taken(shop, csv(*rows, head="Wine,Vintage,Fmt,Price"))
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    assert ("Marten Rioja", "2016", "6 × 75 cl", "$30.00") in shown_offers(client.get(address))
+    tried = client.post(address, guess | {"sheet0-unit": "case", "show": "Show offers"})
+    assert ("Marten Rioja", "2016", "6 × 75 cl", "$30.00") in shown_offers(tried)
 
     tried = client.post(address, guess | {"sheet0-column_3": "bottle_price", "show": "Show offers"})
     assert ("Marten Rioja", "2016", "75 cl", "$180.00") in shown_offers(tried)
@@ -202,7 +203,8 @@ def test_the_report_names_the_few_cases_of_a_long_list_and_an_answer_gives_them_
     assert sorted(AnyOffer.objects.values_list("price_usd", flat=True)) == [30, 90]
 
     staff(client, *RIGHTS)
-    client.post(*open_choice(client, file))
+    address, guess = open_choice(client, file)
+    client.post(address, guess | {"sheet0-unit": "case"})
     [sheet] = report.as_json(go_on(CatalogueFile.objects.latest("pk")))["sheets"]
     assert sheet["notes"] == [labels.CASE_ROWS.format(count=1)]
     assert sheet["examples"][-2] == {

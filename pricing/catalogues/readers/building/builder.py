@@ -95,7 +95,8 @@ class RowBuilder:
         self.has_size_units = self.after_size_place != EMPTY and are_units(sheet.values(self.after_size_place))
         title_column = self.column(ColumnKind.TITLE)
         is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
-        self.is_unit_chosen = is_unit_chosen(self.price, settings)
+        self.is_unit_chosen = is_unit_chosen(self.price, settings) and not layout.is_unit_unanswered
+        self.is_bottle_chosen = self.is_unit_chosen and self.price.kind == ColumnKind.BOTTLE_PRICE
         self.cases = CaseRows(
             title=title_column if ColumnKind.TITLE in places else self.column(ColumnKind.TITLE_REST),
             size=self.size_column,
@@ -169,7 +170,7 @@ class RowBuilder:
             fields[name] = cells[place]
         fields["price"] = cells[self.price.place]
         fields["currency"] = fields["currency"] or self.context.currency
-        unit = self.unit if self.unit_place == EMPTY else self._read_unit(cells)
+        unit = self._find_unit(cells)
         if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
             fields["price"] = cells[self.case_place]  # sold only by the case
             unit = PriceUnit(PER_CASE, unit.pack)
@@ -237,6 +238,11 @@ class RowBuilder:
         self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
         if ColumnKind.COLOUR not in self.places:
             self.defaults["category"] = context.colour
+
+    def _find_unit(self, cells: list[str]) -> PriceUnit:
+        if self.is_below_cases and self.is_bottle_chosen and self._has_only_pack(cells):
+            return PriceUnit(PER_BOTTLE)
+        return self.unit if self.unit_place == EMPTY else self._read_unit(cells)
 
     def _read_unit(self, cells: list[str]) -> PriceUnit:
         """Returns what a row's price is for. Its cell overrides a title, but not the name of the price's column."""

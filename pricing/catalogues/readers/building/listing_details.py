@@ -25,8 +25,18 @@ def read_details(row: RawRow) -> ListingDetails:
 
 def read_details_per_bottle(row: RawRow) -> ListingDetails:
     """Returns the product that the row would be if its price were for one bottle."""
+    return read_details(price_for_bottle(row))
+
+
+def price_for_bottle(row: RawRow) -> RawRow:
+    """Returns the row as it is read once a person has said that its price is for one bottle."""
     unclear = row.unclear if row.unclear == UNIT_MISSING else ""  # the bottle's size stays in doubt
-    return read_details(row._replace(price_per=PER_BOTTLE, pack="", unclear=unclear))
+    return row._replace(price_per=PER_BOTTLE, pack="", unclear=unclear)
+
+
+def price_for_case(row: RawRow) -> RawRow:
+    """Returns the row as it is read once a person has said that its price is for the whole case."""
+    return row._replace(unclear="") if row.unclear == labels.BOTTLE_OR_WHOLE_CASE else row
 
 
 def count_bottles(row: RawRow) -> int:

@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 from pricing import labels
-from pricing.catalogues.readers.building.listing_details import read_details, read_details_per_bottle
+from pricing.catalogues.readers.building.listing_details import price_for_case, read_details, read_details_per_bottle
+from pricing.catalogues.readers.cells.availability import is_unavailable
 from pricing.catalogues.readers.cells.case_wording import CaseWording, classify_pack, classify_size, classify_text
 from pricing.catalogues.readers.cells.packs import Bottles, is_pack, names_pack
 from pricing.catalogues.readers.cells.prices import estimate_amount
@@ -37,7 +38,7 @@ class CaseRows:
 
     def __init__(self, *, title: Column, size: Column, pack: Column, is_answered: bool, is_documented: bool) -> None:
         self._title, self._size, self._pack = title, size, pack
-        self._is_answered, self._is_documented = is_answered, is_documented
+        self._is_answered, self.is_documented = is_answered, is_documented
         pack_name = read_name(pack.name).whole
         self._is_pack_sold = any(together in pack_name for together in SOLD_TOGETHER)
         self._is_pack_named = kinds.PACK.rank(pack_name) is not None
@@ -62,8 +63,7 @@ class CaseRows:
         if not row.unclear and _may_be_case(row):
             row = row._replace(unclear=labels.BOTTLE_OR_WHOLE_CASE)
 
-        may_ask = not (per or self._is_documented)
-        if may_ask and len(self.waiting) <= MAX_FEW_CASES and _waits_for_answer(row):
+        if not per and len(self.waiting) <= MAX_FEW_CASES and _waits_for_answer(row):
             if not self.waiting:
                 self.column = column
                 self.cell = name if column is self._title else cells[column.place]
@@ -77,6 +77,13 @@ class CaseRows:
         """Returns the rows that the report shows: all if they are few, or else the first."""
         return self.waiting if self.are_few(all_rows) else self.waiting[:1]
 
+    def pick_example(self) -> RawRow:
+        """Returns a row that waits; if possible, one that has an offer under both answers."""
+        for row in self.waiting:
+            if not is_unavailable(row.availability) and not read_details(price_for_case(row)).unclear:
+                return row
+        return self.waiting[0]
+
     def _find_doubtful_column(self, name: str, size: str, pack: str) -> Column | None:
         """Returns the column in which the row may name a case, unless its cells say that this case is what is sold."""
         in_size = classify_size(size)
@@ -85,7 +92,7 @@ class CaseRows:
             return None
         if has_pack and self._is_pack_sold:  # “Multipack” above 6
             return None
-        if self._is_documented and not (split_count(size) or split_count(pack)):
+        if self.is_documented and not (split_count(size) or split_count(pack)):
             return None
 
         if in_size is CaseWording.PACKED:  # “12/750”

@@ -116,7 +116,7 @@ KINDS: tuple[Kind, ...] = (
     ),
     replace(
         kinds.PRICE,
-        label="Price of the size or case",
+        label="Price",
         names=kinds.PRICE.names
         + kinds.UNIT_PRICE.names
         + split_names(

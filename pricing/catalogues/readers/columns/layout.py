@@ -10,6 +10,7 @@ from pricing.catalogues.readers.cells import sections
 from pricing.catalogues.readers.cells.sections import Context
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.price_choice import choose_prices
+from pricing.catalogues.readers.columns.saved_choices import SheetChoices, find_kind, find_sheet_choices, is_unanswered
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.tables.headers import PER_CASE, find_pack, read_name
@@ -22,13 +23,15 @@ MAX_LISTED = 10  # columns in a message
 class Layout:
     """The columns of a sheet, the place of each kind, and what is stated for all rows.
 
-    A sheet with a `problem` cannot be read.
+    A sheet with a `problem` cannot be read. `is_unit_unanswered`: a person has chosen the price's column, but has not
+    said whether it is for a bottle or a case.
     """
 
     columns: list[Column]
     places: dict[str, int]
     context: Context
     problem: str = ""
+    is_unit_unanswered: bool = False
 
     @property
     def is_price_list(self) -> bool:
@@ -48,7 +51,9 @@ def read_layout(
     """
     stated = _read_sheet_context(sheet)
     named, problem = _find_named(sheet.header, settings.columns)
-    chosen = _find_chosen(sheet, settings)
+    keys = column_keys(sheet.header)
+    choices = find_sheet_choices(settings.chosen_columns, sheet.name)
+    chosen = _find_chosen(keys, choices)
 
     columns = _override(guesses, {place: kind for kind, place in named.items()})
     columns = _clear_ignored(columns, chosen)
@@ -59,7 +64,8 @@ def read_layout(
 
     layout = Layout(columns, _find_places(columns, named, guesses), stated)
     if price := layout.price:
-        layout = replace(layout, context=sections.combine((stated, _read_price_context(price))))
+        context = sections.combine((stated, _read_price_context(price)))
+        layout = replace(layout, context=context, is_unit_unanswered=is_unanswered(choices, keys[price.place]))
     return replace(layout, problem=problem or _find_problem(layout))
 
 
@@ -113,12 +119,10 @@ def _find_named(header: Sequence[str], names: Mapping[str, str]) -> tuple[dict[s
     return found, problem
 
 
-def _find_chosen(sheet: Sheet, settings: FileSettings) -> dict[int, str]:
-    """Returns the chosen kinds by place. A sheet with a new name takes the choices of the other sheets."""
-    choices = settings.chosen_columns.get(sheet.name) or {
-        key: kind for each in settings.chosen_columns.values() for key, kind in (each or {}).items()
-    }
-    return {place: choices[key] for place, key in enumerate(column_keys(sheet.header)) if key in choices}
+def _find_chosen(keys: Sequence[str], choices: SheetChoices) -> dict[int, str]:
+    """Returns the chosen kinds by place."""
+    kinds = (find_kind(choices, key) for key in keys)
+    return {place: kind for place, kind in enumerate(kinds) if kind is not None}
 
 
 def _clear_ignored(columns: Sequence[Column], chosen: Mapping[int, str]) -> list[Column]:

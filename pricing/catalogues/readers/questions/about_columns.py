@@ -35,6 +35,7 @@ class Question(NamedTuple):
     `is_about_change`: if the last file did not raise it, the cells now say something that the offers would lack.
     `is_about_reading`: another reading of the column gives other offers, which stops a known sheet only if the column
     is new. That reading may use the columns at `rivals` instead.
+    `is_put_off`: a person has saved the columns without an answer, so only the rows in question wait.
     """
 
     place: int | None
@@ -42,6 +43,7 @@ class Question(NamedTuple):
     is_about_change: bool = False
     is_about_reading: bool = False
     rivals: tuple[int, ...] = ()
+    is_put_off: bool = False
 
 
 def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:

@@ -49,6 +49,8 @@ class LastReading:
 
         A known sheet only waits if it is new or has changed in a way that could make prices false.
         """
+        if question.is_put_off:
+            return False
         if self._sheet is None:
             return True
         if question.place is None:

@@ -11,7 +11,7 @@ from pricing.catalogues.readers.building.unclear_cases import CaseRows
 from pricing.catalogues.readers.cells.packs import read_count
 from pricing.catalogues.readers.cells.prices import estimate_amount
 from pricing.catalogues.readers.cells.sections import read_size
-from pricing.catalogues.readers.columns.kinds import LABELS, NOT_THE_PRICE
+from pricing.catalogues.readers.columns.kinds import NOT_THE_PRICE
 from pricing.catalogues.readers.columns.layout import MAX_LISTED, Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
@@ -66,21 +66,18 @@ def ask_about_name(sheet: ScannedSheet, layout: Layout) -> Iterator[Question]:
         yield Question(name.place, text, is_about_reading=True)
 
 
-def ask_about_unit(cases: CaseRows, price: Column, *, rows: int) -> Iterator[Question]:
+def ask_about_unit(cases: CaseRows, price: Column, *, rows: int, is_put_off: bool) -> Iterator[Question]:
     """Asks whether the price is for a bottle or a case, if more than a few rows wait for that."""
-    if cases.are_few(rows):
+    if cases.is_documented or cases.are_few(rows):
         return
+    text = f"{write_unit_question(cases, price)} Without an answer, rows with a case get no offer."
+    yield Question(cases.column.place, text, is_about_reading=True, is_put_off=is_put_off)
+
+
+def write_unit_question(cases: CaseRows, price: Column) -> str:
     if read_count(cases.cell):
-        question = f"Is “{price.title}” the price of one bottle, or of all bottles in “{cases.column.title}”?"
-    else:
-        question = (
-            f"Is “{price.title}” the price of one bottle or of the whole case, in a row with “{cases.cell[:60]}”?"
-        )
-    advice = (
-        f"Use the column as “{LABELS[ColumnKind.BOTTLE_PRICE]}” if it is for one bottle,"
-        f" and as “{LABELS[ColumnKind.PRICE]}” if it is for the whole case."
-    )
-    yield Question(cases.column.place, f"{question} {advice}", is_about_reading=True)
+        return f"Is “{price.title}” the price of one bottle, or of all bottles in “{cases.column.title}”?"
+    return f"Is “{price.title}” the price of one bottle or of the whole case, in a row with “{cases.cell[:60]}”?"
 
 
 def _may_be_price_instead(column: Column, price: Column, sheet: ScannedSheet) -> bool:

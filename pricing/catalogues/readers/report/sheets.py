@@ -10,6 +10,7 @@ from pricing.catalogues.readers.cells.tax import to_fields
 from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.questions.about_columns import Question
 from pricing.catalogues.readers.report.examples import PickedRow
+from pricing.catalogues.readers.rows import RawRow
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
 from pricing.tables.kinds import is_vintage
 from pricing.tables.sheets import Sheet
@@ -28,11 +29,20 @@ class ColumnReport:
 
 
 @dataclass
+class UnitQuestion:
+    """Asks whether the price is for a bottle or a case, with one of the rows that wait for the answer."""
+
+    text: str
+    row: RawRow
+
+
+@dataclass
 class SheetReport:
     """`skipped` is why the sheet was not read. Rows are numbered through the whole file, after `lines_before`.
 
     `waits`: the file is not imported until the `questions` are answered. `cases` counts the rows that name a case,
     as far as case_examples.py does, if a person has said that their prices are for the whole case.
+    `unit_question` is set if any row waits for that answer, even if they are too few for one of the `questions`.
     """
 
     name: str
@@ -49,6 +59,7 @@ class SheetReport:
     waits: bool = False
     cases: int = 0
     examples: list[PickedRow] = field(default_factory=list)
+    unit_question: UnitQuestion | None = None
 
     def ask(self, question: Question, *, waits: bool = True) -> None:
         """Adds a question. A column gets only its first, and those about other readings."""

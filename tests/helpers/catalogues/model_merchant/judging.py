@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field, replace
 from random import Random
 
+from pricing.catalogues.readers.columns.saved_choices import UNANSWERED
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import interpret
@@ -49,6 +50,7 @@ def judge(seed: int) -> Verdict:
     if layout.prices in PLAIN:  # a known sender's list is imported before the answer too
         unanswered = written if layout.says_what_is_sold else _let_cases_wait(written)
         _judge_rows(unanswered, taken, verdict)
+        _judge_rows(unanswered, _save_unchanged(written, taken), verdict)
     if taken.questions or layout.prices in PLAIN:
         taken = take(written.data, chosen_columns={taken.sheets[0].name: written.answers}, **SETTINGS)
 
@@ -57,6 +59,16 @@ def judge(seed: int) -> Verdict:
     else:
         _judge_rows(written, taken, verdict)
     return verdict
+
+
+def _save_unchanged(written: WrittenList, taken: Taken) -> Taken:
+    """Reads the list again after an operator has saved the columns as we propose them, without an answer."""
+    [sheet] = taken.sheets
+    kinds = {}
+    for column in sheet.columns:
+        prefix = UNANSWERED if column.used_as == "price" else ""
+        kinds[prefix + column.name.casefold()] = column.used_as
+    return take(written.data, chosen_columns={sheet.name: kinds}, **SETTINGS)
 
 
 def _let_cases_wait(written: WrittenList) -> WrittenList:

@@ -8,7 +8,7 @@ from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.names.listed import DIFFERENT_SIZES
 from tests.helpers.catalogues.columns import table
 from tests.helpers.catalogues.reading import take
-from tests.helpers.catalogues.small_lists import ASKS, case, cases, read_offers
+from tests.helpers.catalogues.small_lists import ASKS, case, cases, choose, read, read_offers
 
 WAITS = f"size: {labels.BOTTLE_OR_WHOLE_CASE}"
 
@@ -166,3 +166,42 @@ def test_a_longer_list_of_rows_that_wait_has_no_more_names_read(monkeypatch, row
 
     monkeypatch.setattr(listing_details, "read_listing", note)
     assert count_readings(60) == count_readings(120) > 0
+
+
+UNANSWERED = {"": {"UNANSWERED price": "price"}}
+BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;;168"
+
+
+@cases(
+    case("no answer", BELOW_CASES, "waits: bottle or case", "168 for 12 x 750 ml", ASKS, chosen_columns=UNANSWERED),
+    case("the case", BELOW_CASES, "60 for 12 x 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="price")),
+    case("a bottle", BELOW_CASES, "60 for 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="bottle_price")),
+    case(
+        "a title is no answer",
+        f"All prices per bottle;; | {BELOW_CASES}",
+        *("waits: bottle or case", "168 for 12 x 750 ml", ASKS),
+    ),
+)
+def test_the_answer_decides_for_a_row_with_a_pack_below_a_heading_of_cases(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+@cases(
+    case("nobody has seen the list", "Wine;Pack;Price | Barolo 2019;6;60", True),
+    case("saved without an answer", "Wine;Pack;Price | Barolo 2019;6;60", False, chosen_columns=UNANSWERED),
+)
+def test_the_question_stops_a_new_list_until_its_columns_are_saved(data, settings, expected):
+    [sheet] = read(data, **settings).sheets
+    assert (len(sheet.questions), [sheet.waits]) == (1, expected)
+
+
+@cases(
+    case("the first", "Wine;Price | Barolo 2019 (OWC 6);60 | Rioja 2019 (OWC 6);14", 2),
+    case("one in stock", "Wine;Price;Stock | Barolo 2019 (OWC 6);60;0 | Rioja 2019 (OWC 6);14;3", 3),
+    case("one with a count", "Wine;Price | Barolo 2019 (OWC);60 | Rioja 2019 (OWC 6);14", 3),
+    case("none has a count", "Wine;Price | Barolo 2019 (OWC);60 | Rioja 2019 (OWC);14", 2),
+    case("a documented format", "id,title,size,price | 1,Rioja 2019,12/750,14 EUR", 2, format="google-text"),
+)
+def test_an_operator_sees_a_row_that_both_answers_give_an_offer(data, settings, expected):
+    [sheet] = read(data, **settings).sheets
+    assert [sheet.unit_question.row.line] == expected

@@ -1,0 +1,169 @@
+"""Only an operator's own answer says whether a plain price is for a bottle or its case."""
+
+import re
+
+import pytest
+from django.urls import reverse
+
+from pricing import labels
+from pricing.catalogues.open_questions import find_open_questions
+from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
+from tests.helpers.catalogues.columns import RIGHTS, open_choice
+from tests.helpers.catalogues.importing import at, csv, go_on, taken
+from tests.helpers.catalogues.reading import workbook
+from tests.helpers.pictures.shop import Shop
+from tests.helpers.pricing.admin import staff
+from tests.helpers.sources.following import after_the_wait, preview
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+PACKS = csv("Marten Rioja,2018,1,14.00", "Hollin Barolo,2019,6,60.00", head="Wine,Vintage,Pack,Price")
+BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
+
+
+@pytest.fixture
+def shop():
+    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
+
+
+@pytest.fixture
+def operator(client):
+    return staff(client, "change_pricesource", *RIGHTS)
+
+
+def prices():
+    return sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True))
+
+
+def save(operator, changes):
+    """Saves the columns of the last file and imports it. Returns whether the page says that rows wait."""
+    address, guess = open_choice(operator, CatalogueFile.objects.latest("pk"))
+    page = operator.post(address, guess | changes, follow=True).text
+    assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
+    return labels.UNIT_NOT_CHOSEN in page
+
+
+def list_buttons(page):
+    """Returns whether each radio button is selected."""
+    return ["checked" in button for button in re.findall(r'<input type="radio"[^>]*>', page)]
+
+
+def forget_unit_question(file):
+    """Stores the sheet as 0.13.0 did."""
+    del file.sheets[0]["unit_question"]
+    file.save()
+
+
+@pytest.mark.parametrize("change", [None, forget_unit_question, lambda file: CataloguePiece.objects.all().delete()])
+def test_the_page_selects_no_answer_and_shows_a_row_under_both(shop, operator, change):
+    file = taken(shop, PACKS)
+    if change:
+        change(file)
+    page = operator.get(open_choice(operator, file)[0]).text
+    assert list_buttons(page) == [False, False]
+    assert re.findall(r"We would publish (\S+) a bottle", page) == ["$60.00", "$10.00"]
+    assert page.count("the price of one bottle, or of all bottles in “Pack”?") == 1
+
+
+@pytest.mark.parametrize(("answer", "price"), [(BOTTLE, 60), (CASE, 10)])
+def test_saving_without_an_answer_leaves_the_cases_waiting_until_there_is_one(shop, operator, answer, price):
+    taken(shop, PACKS)
+    for _ in range(2):
+        assert (save(operator, {}), prices()) == (True, [14])
+    [condition] = find_open_questions(at(1))
+    assert "Rows that gave no offer: 1 of 2." in condition.summary
+
+    assert (save(operator, answer), prices()) == (False, sorted([14, price]))
+    assert (save(operator, {}), prices()) == (False, sorted([14, price]))
+    assert list(find_open_questions(at(1))) == []
+
+
+def test_showing_the_offers_keeps_the_answer(shop, operator):
+    file = taken(shop, PACKS)
+    forget_unit_question(file)
+    address, guess = open_choice(operator, file)
+    assert list_buttons(operator.post(address, guess | CASE | {"show": "1"}).text) == [False, True]
+
+
+def test_an_answer_of_an_earlier_release_stays_also_for_a_renamed_sheet(shop, operator):
+    file = taken(shop, PACKS, chosen_columns={"March": {"price": "price"}})
+    assert list_buttons(operator.get(open_choice(operator, file)[0]).text) == []
+    assert (save(operator, {}), prices()) == (False, [10, 14])
+
+
+@pytest.mark.parametrize(
+    "earlier",
+    [
+        {"chosen_columns": {"": {"price": "price"}}, "columns": {"price": "Price"}},
+        {"chosen_columns": {"March": {"price": "price"}, "April": {"UNANSWERED price": "price"}}},
+    ],
+    ids=["overruled by a setting", "not for all sheets"],
+)
+def test_saving_does_not_revive_an_answer_that_did_not_count(shop, operator, earlier):
+    taken(shop, PACKS, **earlier)
+    assert (save(operator, {}), prices()) == (True, [14])
+
+
+def test_saving_a_list_without_cases_gives_no_answer_for_later_ones(shop, operator):
+    taken(shop, csv("Marten Rioja,2018,1,14.00", head="Wine,Vintage,Pack,Price"))
+    assert save(operator, {}) is False
+    assert (taken(shop, PACKS, hours=24).status, prices()) == ("done", [14])
+
+
+def test_a_title_that_a_heading_contradicts_gives_no_answer(shop, operator):
+    rows = ("Wine,Pack,Price", "Marten Rioja 2018,1,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
+    taken(shop, csv(*rows, head="All prices per bottle,,"))
+    assert (save(operator, {}), prices()) == (True, [14])
+    assert (save(operator, BOTTLE), prices()) == (False, [14, 60])
+
+
+def test_choosing_the_column_for_the_pack_gives_no_answer(shop, operator):
+    taken(shop, PACKS.replace(b"Pack", b"Bottles"))
+    assert (save(operator, {"sheet0-column_2": "pack"}), prices()) == (True, [14])
+
+
+@pytest.mark.parametrize(("kind", "answer"), [("bottle_price", CASE), ("case_price", BOTTLE)])
+def test_an_answer_that_contradicts_the_column_is_not_saved(shop, operator, kind, answer):
+    address, guess = open_choice(operator, taken(shop, PACKS))
+    assert "disagree" in operator.post(address, guess | answer | {"sheet0-column_3": kind}).text
+    assert CatalogueSettings.objects.get().chosen_columns == {}
+
+
+def test_an_answer_that_repeats_the_column_is_saved(shop, operator):
+    taken(shop, PACKS)
+    assert (save(operator, BOTTLE | {"sheet0-column_3": "bottle_price"}), prices()) == (False, [14, 60])
+
+
+def test_the_incident_counts_the_rows_that_have_lost_their_offers(shop):
+    rows = ("a,Marten Rioja,2018,1,14.00", "b,Hollin Barolo,2019,6,60.00", "c,Falk Riesling,2020,6,ask Bob")
+    data = csv(*rows, head="SKU,Wine,Vintage,Pack,Price")
+    before = taken(shop, data, chosen_columns={"": {"price": "price"}})
+    before.settings["reader"] = 0  # as if an older release had divided the prices without an answer
+    before.save()
+    for day in (1, 2):
+        taken(shop, data, hours=24 * day, chosen_columns={})
+        [condition] = find_open_questions(at(24 * day))
+        assert ("Rows that gave no offer: 2 of 3." in condition.summary, prices()) == (True, [14])
+
+
+def test_a_preview_says_that_its_cases_wait_and_shows_them_after_the_answer(operator, settings):
+    feed = Shop()
+    settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
+    rows = [["Wine", "Pack", "Price USD"], ["Marten Rioja 2018", 1, 14], ["Hollin Barolo 2019", 6, 60]]
+    source = preview(feed.shows("/feed", workbook(rows)))
+
+    def save_and_read(changes):
+        address, guess = open_choice(operator, PriceSource.objects.get().file)
+        saved = operator.post(address, guess | changes, follow=True).text
+        after_the_wait(source)
+        return saved, operator.get(reverse("followed-shop", args=[source.pk])).text
+
+    saved, page = save_and_read({})
+    assert labels.UNIT_NOT_CHOSEN in saved
+    assert "rows with a case get no offer" in page
+    assert "$10.00" not in page
+
+    saved, page = save_and_read(BOTTLE)
+    assert labels.UNIT_NOT_CHOSEN not in saved
+    assert "rows with a case get no offer" not in page
+    assert "$60.00" in page
+    feed.close()
