@@ -202,7 +202,7 @@ class CatalogueReader:
     def _describe_sheet(self, sheet: SheetReport) -> dict[str, Any]:
         """Replaces the sheet's example rows by their offers, or by none if we cannot read the file's prices."""
         interpreter, now = self._find_interpreter(), self._file.as_of
-        described = asdict(sheet) | {"examples": []}
+        described: dict[str, Any] = asdict(sheet) | {"examples": []}
         if interpreter:
             described["examples"] = [example_offers.describe(picked, interpreter, now) for picked in sheet.examples]
         if question := sheet.unit_question:
