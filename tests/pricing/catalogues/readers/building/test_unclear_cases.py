@@ -143,6 +143,7 @@ def test_a_size_without_a_clear_unit_is_no_reason_to_ask_about_the_price():
         "waits: different sizes",
         ASKS,
     ),
+    case("no unit", "Wine;Size;Pack;Price | Rioja;75;1;14 | Tokaji;500;6;60", "14 for 750 ml", "waits: no unit"),
     case("a mixed case", "Wine;Pack;Price | Barolo Mixed Case of 6;6;60", "60 for 6 x 750 ml"),
     case("two years, and a pack", "Wine;Pack;Price | Barolo 2018 2019;6;60", "waits: bottle or case", ASKS),
 )
