@@ -59,7 +59,8 @@ class SheetForm(ColumnChoiceForm):
         self.result: sheet_summaries.SheetSummary | None = None  # of the present choice
         self.unit_question: Mapping[str, Any] | None = sheet.get("unit_question")  # older reports have none
         self.all_columns = [
-            Column(place, column["name"], column["used_as"]) for place, column in enumerate(sheet["columns"])
+            Column(place, column["name"], column.get("proposal") or column["used_as"])
+            for place, column in enumerate(sheet["columns"])
         ]
         if self.unit_question:  # “Price per bottle”, which a title may have suggested, would be an answer
             self.all_columns = _change_kind(self.all_columns, ColumnKind.BOTTLE_PRICE, ColumnKind.PRICE)

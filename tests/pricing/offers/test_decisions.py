@@ -10,6 +10,7 @@ from pricing.models import Merchant
 from pricing.offers.services import decide_observations
 from pricing.offers.store import LockedOffers
 from pricing.price_rules import OfferState
+from pricing.times import format_time
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.observed import seen
 
@@ -46,6 +47,11 @@ def decide(*observations, offer=None, tax=""):
 def test_the_events_of_an_offer_say_how_it_had_ended(offer, observed, marks):
     messages = decide(observed, offer=offer).messages
     assert {frozenset(message.attributes) for message in messages} == {frozenset(marks)}
+
+
+def test_the_return_of_a_lapsed_offer_says_when_we_let_it_lapse():
+    [message] = decide(seen("40"), offer=LAPSED).messages
+    assert message.attributes["lapsed"] == format_time(EARLIER)
 
 
 @pytest.mark.parametrize(("terms", "tax"), [("", "included"), ("case_6", "included"), ("in_bond", "")])

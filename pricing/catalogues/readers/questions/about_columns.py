@@ -36,6 +36,7 @@ class Question(NamedTuple):
     `is_about_reading`: another reading of the column gives other offers, which stops a known sheet only if the column
     is new. That reading may use the columns at `rivals` instead.
     `is_put_off`: a person has saved the columns without an answer, so only the rows in question wait.
+    `proposal` is the kind that “Choose columns” selects, since saving the present one could give false offers.
     """
 
     place: int | None
@@ -44,6 +45,7 @@ class Question(NamedTuple):
     is_about_reading: bool = False
     rivals: tuple[int, ...] = ()
     is_put_off: bool = False
+    proposal: str = ""
 
 
 def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
@@ -61,7 +63,8 @@ def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) 
         elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
             yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
         elif words := find_size_words(column, cells, layout):
-            yield Question(column.place, _ask_about_size_words(column, words), is_about_reading=True)
+            text = _ask_about_size_words(column, words)
+            yield Question(column.place, text, is_about_reading=True, proposal=ColumnKind.SIZE)
 
 
 def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:

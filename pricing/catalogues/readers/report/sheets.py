@@ -26,6 +26,7 @@ class ColumnReport:
     examples: list[str]
     is_clear: bool = True  # we have no question about it, and it is read as we would in a first file
     has_amounts: bool = False  # it is unused, but its cells could be prices
+    proposal: str = ""  # the ColumnKind that a question proposes instead of `used_as`
 
 
 @dataclass
@@ -68,6 +69,7 @@ class SheetReport:
         if place is None or self.columns[place].is_clear or question.is_about_reading:
             self.questions.append(question.text)
         if place is not None:
+            self.columns[place].proposal = question.proposal or self.columns[place].proposal
             for doubted in (place, *question.rivals):
                 self.columns[doubted].is_clear = False
 
