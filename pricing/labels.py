@@ -92,7 +92,7 @@ COLUMNS_UNCLEAR = "{questions} Nothing was imported. Rename or remove the column
 FILE_CORRECTED = "The columns were changed, so offers that this file no longer gives were withdrawn."
 FILE_READ_AS_BEFORE = "We have questions about this file. Until they are answered, we read it like your earlier files."
 COLUMNS_IN_QUESTION = (
-    "The price list “{name}” of {shop} may be misread. Rows that gave no offer: {count:,} of {rows:,}. {question}"
+    "The price list “{name}” of {shop} may be misread. Unclear rows without an offer: {count:,} of {rows:,}. {question}"
 )
 CHECK_COLUMNS = "Check the columns of the price list of {shop}"
 COLUMNS_NOT_SAVED = "Nothing was saved. Please correct the fields below."

@@ -62,8 +62,9 @@ class SheetForm(ColumnChoiceForm):
             Column(place, column["name"], column.get("proposal") or column["used_as"])
             for place, column in enumerate(sheet["columns"])
         ]
-        if self.unit_question:  # “Price per bottle”, which a title may have suggested, would be an answer
-            self.all_columns = _change_kind(self.all_columns, ColumnKind.BOTTLE_PRICE, ColumnKind.PRICE)
+        self.open_kinds = {ColumnKind.PRICE}
+        if self.unit_question and any(column.kind == ColumnKind.BOTTLE_PRICE for column in self.all_columns):
+            self.open_kinds.add(ColumnKind.BOTTLE_PRICE)  # a title has suggested it, so keeping it is no answer
         always, others = _split_columns(self.all_columns, sheet)
         self.part = Paginator(others, COLUMNS_IN_PART).get_page(part)
         columns = sorted((*always, *self.part), key=lambda column: column.place)
@@ -103,11 +104,11 @@ class SheetForm(ColumnChoiceForm):
             return None
         if answer == PER_BOTTLE:
             columns = _change_kind(columns, ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
-        return SheetChoice(columns, is_for_case=answer == PER_CASE)
+        return SheetChoice(columns, open_kinds=() if answer else self.open_kinds)
 
     def lacks_answer(self) -> bool:
-        """Returns whether the form has a plain price, and does not say what that is for."""
-        return not self.answer and any(column.kind == ColumnKind.PRICE for column in self._list_columns() or ())
+        """Returns whether the form has a price that needs an answer, and does not say what that is for."""
+        return not self.answer and any(column.kind in self.open_kinds for column in self._list_columns() or ())
 
     def _list_columns(self) -> list[Column] | None:
         """Returns what the person has sent, or else what the form proposes."""

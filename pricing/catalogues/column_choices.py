@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -27,11 +27,11 @@ MAX_TRIAL_SECONDS = 10  # a person waits for the page
 class SheetChoice(NamedTuple):
     """All columns of a sheet; only those with Evidence.CHOICE were chosen.
 
-    `is_for_case`: the person has said now that a plain price is for the whole case.
+    `open_kinds` are the kinds of prices for which the person has not answered “bottle or case?” now.
     """
 
     columns: Sequence[Column]
-    is_for_case: bool
+    open_kinds: Collection[str]
 
 
 Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
@@ -43,7 +43,7 @@ def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
         raise row_source.FileRefusedError(labels.TRIAL_FILE_GONE)
 
     stored = CatalogueSettings.objects.select_related("merchant").get(merchant=file.merchant_id)
-    _update_settings(stored, choices)
+    _update_settings(stored, choices, file)
     trial = deepcopy(file)
     if file.is_sent:
         trial.settings = row_source.snapshot_settings(stored, charset=file.charset)
@@ -71,7 +71,7 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
     """
     with transaction.atomic():
         stored = CatalogueSettings.objects.select_for_update().get(merchant=file.merchant_id)
-        _update_settings(stored, choices)
+        _update_settings(stored, choices, file)
         stored.save(update_fields=["chosen_columns", "columns"])
         if not file.is_sent:
             _copy_choices(stored, file)
@@ -86,18 +86,18 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
         return files.import_again(file, as_of=as_of, now=now)
 
 
-def _update_settings(stored: CatalogueSettings, choices: Choices) -> None:
+def _update_settings(stored: CatalogueSettings, choices: Choices, file: CatalogueFile) -> None:
     """Puts the choices into the merchant's settings, in memory."""
     earlier = dict(stored.chosen_columns)
+    for name in earlier.keys() - {sheet["name"] for sheet in file.sheets or ()}:
+        stored.chosen_columns[name] = earlier[name] and _forget_unanswered(earlier[name])
     for name, choice in choices.items():
         if choice is None:
             stored.chosen_columns[name] = None
             continue
         kinds = _add_choices(earlier.get(name) or {}, choice.columns)
-        if not choice.is_for_case:
-            is_overruled = ColumnKind.PRICE in stored.columns
-            kinds = _leave_unanswered(kinds, {} if is_overruled else find_sheet_choices(earlier, name))
-        stored.chosen_columns[name] = kinds
+        answered = {} if ColumnKind.PRICE in stored.columns else find_sheet_choices(earlier, name)
+        stored.chosen_columns[name] = _leave_unanswered(kinds, choice.open_kinds, answered)
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
 
 
@@ -119,16 +119,21 @@ def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[
     return {key: kind for key, kind in earlier.items() if key in by_key and kind not in taken} | chosen
 
 
-def _leave_unanswered(kinds: SheetChoices, earlier: SheetChoices) -> dict[str, str]:
-    """Notes that nobody has said what a plain price is for, unless an earlier answer for its column stays."""
+def _leave_unanswered(kinds: SheetChoices, open_kinds: Collection[str], earlier: SheetChoices) -> dict[str, str]:
+    """Notes that nobody has said what a price is for, unless an earlier answer for its column stays."""
     noted = {}
     for key, kind in kinds.items():
-        was_answered = earlier.get(key) == ColumnKind.PRICE and not is_unanswered(earlier, key)
-        if kind == ColumnKind.PRICE and not was_answered:
+        was_answered = earlier.get(key) == kind and not is_unanswered(earlier, key)
+        if kind in open_kinds and not was_answered:
             noted[UNANSWERED + key] = kind
         else:
             noted[key] = kind
     return noted
+
+
+def _forget_unanswered(kinds: SheetChoices) -> dict[str, str]:
+    """Keeps a sheet that the list no longer has from making the rows of each renamed sheet wait."""
+    return {key: kind for key, kind in kinds.items() if not key.startswith(UNANSWERED)}
 
 
 def _agrees(kind: str, name: str, choices: Choices) -> bool:

@@ -7,6 +7,7 @@ from django.urls import reverse
 
 from pricing import labels
 from pricing.catalogues.open_questions import find_open_questions
+from pricing.catalogues.readers.building import builder
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import at, csv, go_on, taken
@@ -70,7 +71,7 @@ def test_saving_without_an_answer_leaves_the_cases_waiting_until_there_is_one(sh
     for _ in range(2):
         assert (save(operator, {}), prices()) == (True, [14])
     [condition] = find_open_questions(at(1))
-    assert "Rows that gave no offer: 1 of 2." in condition.summary
+    assert "Unclear rows without an offer: 1 of 2." in condition.summary
 
     assert (save(operator, answer), prices()) == (False, sorted([14, price]))
     assert (save(operator, {}), prices()) == (False, sorted([14, price]))
@@ -110,10 +111,30 @@ def test_saving_a_list_without_cases_gives_no_answer_for_later_ones(shop, operat
 
 
 def test_a_title_that_a_heading_contradicts_gives_no_answer(shop, operator):
-    rows = ("Wine,Pack,Price", "Marten Rioja 2018,1,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
+    rows = ("Wine,Pack,Price", "Marten Rioja 2018,6,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
     taken(shop, csv(*rows, head="All prices per bottle,,"))
     assert (save(operator, {}), prices()) == (True, [14])
     assert (save(operator, BOTTLE), prices()) == (False, [14, 60])
+
+
+def test_an_answer_holds_for_later_sheets_although_an_earlier_one_had_none(shop, operator):
+    taken(shop, PACKS, chosen_columns={"January": {"UNANSWERED price": "price"}})
+    assert save(operator, CASE) is False
+    renamed = workbook([["Wine", "Vintage", "Pack", "Price"], ["Hollin Barolo", 2019, 6, 72]])
+    taken(shop, renamed, hours=24)
+    assert 12 in prices()
+
+
+def test_the_first_list_after_an_upgrade_ends_a_sale_price_that_we_had_divided(shop, monkeypatch):
+    data = csv("b,Hollin Barolo 2019,6 x 75cl,360.00,54.00", head="SKU,Wine,Size,Price,Sale price per bottle")
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr(builder, "check_sale", lambda row, *_: row)
+        before = taken(shop, data)
+    before.settings["reader"] = 0
+    before.save()
+    assert prices() == [9]
+    taken(shop, data, hours=24)
+    assert prices() == []
 
 
 def test_choosing_the_column_for_the_pack_gives_no_answer(shop, operator):
@@ -142,7 +163,7 @@ def test_the_incident_counts_the_rows_that_have_lost_their_offers(shop):
     for day in (1, 2):
         taken(shop, data, hours=24 * day, chosen_columns={})
         [condition] = find_open_questions(at(24 * day))
-        assert ("Rows that gave no offer: 2 of 3." in condition.summary, prices()) == (True, [14])
+        assert ("Unclear rows without an offer: 2 of 3." in condition.summary, prices()) == (True, [14])
 
 
 def test_a_preview_says_that_its_cases_wait_and_shows_them_after_the_answer(operator, settings):

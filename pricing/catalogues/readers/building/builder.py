@@ -35,6 +35,7 @@ from pricing.catalogues.readers.columns.drinks import Categories
 from pricing.catalogues.readers.columns.guesses import guess_columns
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kinds_named
 from pricing.catalogues.readers.columns.layout import Layout, read_layout
+from pricing.catalogues.readers.columns.saved_choices import UNANSWERED
 from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.columns.tags import TagColumns
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
@@ -240,7 +241,8 @@ class RowBuilder:
             self.defaults["category"] = context.colour
 
     def _find_unit(self, cells: list[str]) -> PriceUnit:
-        if self.is_below_cases and self.is_bottle_chosen and self._has_only_pack(cells):
+        is_priced_by_case = self.sections.outer.per == PER_CASE  # “Prices per case”, unlike “Cases of 6”
+        if self.is_below_cases and self.is_bottle_chosen and not is_priced_by_case and self._has_only_pack(cells):
             return PriceUnit(PER_BOTTLE)
         return self.unit if self.unit_place == EMPTY else self._read_unit(cells)
 
@@ -367,7 +369,7 @@ class TableFormat:
 
     def open_sheet(self, text: Text, settings: FileSettings, keep_alive: KeepAlive = do_nothing) -> Sheet:
         """Raises UnreadableFileError."""
-        chosen = (key for choice in settings.chosen_columns.values() for key in choice or ())
+        chosen = (key.removeprefix(UNANSWERED) for choice in settings.chosen_columns.values() for key in choice or ())
         own = Kind("", "", tuple(filter(None, map(normalize_name, (*settings.columns.values(), *chosen)))))
         sheet = Sheet(text, (*self.kinds, own), delimiter=settings.delimiter, fixed=self.fixed)
         return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)

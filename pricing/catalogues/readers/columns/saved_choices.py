@@ -2,6 +2,7 @@
 
 `{"price": "price"}` also says that the price of a row with a case is for the whole case. If a person has chosen the
 column without saying that, it is `{"UNANSWERED price": "price"}`. No column has such a key, since keys are lower case.
+So it is for `bottle_price`, if a title has suggested that kind, and a heading such as “Cases of 6” puts it in doubt.
 """
 
 from __future__ import annotations

@@ -64,7 +64,7 @@ def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) 
             yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
         elif words := find_size_words(column, cells, layout):
             text = _ask_about_size_words(column, words)
-            yield Question(column.place, text, is_about_reading=True, proposal=ColumnKind.SIZE)
+            yield Question(column.place, text, proposal=ColumnKind.SIZE)
 
 
 def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:

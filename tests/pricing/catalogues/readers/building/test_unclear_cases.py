@@ -178,6 +178,12 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
     case("the case", BELOW_CASES, "60 for 12 x 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="price")),
     case("a bottle", BELOW_CASES, "60 for 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="bottle_price")),
     case(
+        "a bottle, but a heading says that the prices are per case",
+        "Wine;Pack;Price | Barolo 2019;6;60 | Prices per case;; | Rioja 2019;6;84",
+        *("60 for 750 ml", "84 for 6 x 750 ml"),
+        chosen_columns=choose(price="bottle_price"),
+    ),
+    case(
         "a title is no answer",
         f"All prices per bottle;; | {BELOW_CASES}",
         *("waits: bottle or case", "168 for 12 x 750 ml", ASKS),
@@ -185,6 +191,12 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
 )
 def test_the_answer_decides_for_a_row_with_a_pack_below_a_heading_of_cases(data, settings, expected):
     assert read_offers(data, **settings) == expected
+
+
+def test_a_price_that_was_chosen_without_an_answer_still_helps_to_find_the_header():
+    data = b"Weinhaus Essai;Hauptstr. 1\nTropfen;Taler\nBarolo 2019;60\nRioja 2019;14\n"
+    chosen = {"": {"tropfen": "title", "UNANSWERED taler": "price"}}
+    assert read_offers(data, chosen_columns=chosen) == ["60 for 750 ml", "14 for 750 ml"]
 
 
 @cases(

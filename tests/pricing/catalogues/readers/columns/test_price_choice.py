@@ -84,7 +84,7 @@ def test_the_likeliest_column_is_the_price(data, settings, expected):
     case(
         "only the sale names another currency",
         "Wine;Price;Sale price USD | Barolo 2019;70;60 | Rioja 2019;14;0",
-        "rejected: sale_price",
+        "waits: sale price",
         "14 for 750 ml",
     ),
     case(
@@ -124,7 +124,7 @@ def test_the_likeliest_column_is_the_price(data, settings, expected):
     case(
         "only the sale is per bottle, in a row of a case",
         "Wine;Size;Price;Sale price per bottle | Barolo 2019;6 x 75cl;420;60 | Rioja 2019;6 x 75cl;84;0",
-        "rejected: sale_price",
+        "waits: sale price",
         "84 for 6 x 750 ml",
     ),
     case(

@@ -67,9 +67,9 @@ def test_after_the_answer_a_word_that_we_cannot_read_gets_no_offer(data, setting
 @cases(
     case("a new sender", with_columns(f"Type: {OWN_WORDS}"), True),
     case("a known column", with_columns(f"Type: {OWN_WORDS}"), False, before=with_columns("Type: Red; White")),
-    case("a new column", with_columns(f"Type: {OWN_WORDS}"), True, before="Wine;Price | Barolo 2019;70"),
+    case("a new column", with_columns(f"Type: {OWN_WORDS}"), False, before="Wine;Price | Barolo 2019;70"),
 )
-def test_the_question_stops_a_file_only_if_the_column_is_new(data, settings, expected):
+def test_the_question_stops_no_known_sender(data, settings, expected):
     last_sheets = read_sheets(lines(settings["before"])) if settings else ()
     [sheet] = read(data, last_sheets=last_sheets).sheets
     assert (len(sheet.questions), [sheet.waits]) == (1, expected)
