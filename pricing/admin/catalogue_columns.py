@@ -104,7 +104,7 @@ class SheetForm(ColumnChoiceForm):
             return None
         if answer == PER_BOTTLE:
             columns = _change_kind(columns, ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
-        return SheetChoice(columns, open_kinds=() if answer else self.open_kinds)
+        return SheetChoice(columns, answer, self.open_kinds)
 
     def lacks_answer(self) -> bool:
         """Returns whether the form has a price that needs an answer, and does not say what that is for."""
@@ -134,17 +134,16 @@ class SheetForm(ColumnChoiceForm):
             self.add_error(None, "Choose only one price. You can add a price per case beside it.")
         if set(PRODUCER_KINDS) <= kinds:
             self.add_error(None, "Choose only one column with the producer.")
-        if self.answer and not _fits_answer(kinds, self.answer):
+        if self.answer and not self._fits_answer(kinds):
             self.add_error(None, "Your answer and the price’s column disagree. Use that column as “Price”.")
+
+    def _fits_answer(self, kinds: set[str]) -> bool:
+        price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
+        return price_kind in (*self.open_kinds, KIND_OF_ANSWER[self.answer])
 
 
 def _change_kind(columns: Sequence[Column], old: ColumnKind, new: ColumnKind) -> list[Column]:
     return [replace(column, kind=new) if column.kind == old else column for column in columns]
-
-
-def _fits_answer(kinds: set[str], answer: str) -> bool:
-    price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
-    return price_kind in (ColumnKind.PRICE, KIND_OF_ANSWER[answer])
 
 
 def _split_columns(columns: Sequence[Column], sheet: StoredSheet) -> tuple[list[Column], list[Column]]:

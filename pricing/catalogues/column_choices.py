@@ -15,11 +15,19 @@ from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
-from pricing.catalogues.readers.columns.saved_choices import UNANSWERED, SheetChoices, find_sheet_choices, is_unanswered
+from pricing.catalogues.readers.columns.saved_choices import (
+    ABSENT,
+    ONE_BOTTLE,
+    UNANSWERED,
+    SheetChoices,
+    find_sheet_choices,
+    is_unanswered,
+)
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
+from pricing.tables.headers import PER_BOTTLE
 
 MAX_TRIAL_SECONDS = 10  # a person waits for the page
 
@@ -27,10 +35,11 @@ MAX_TRIAL_SECONDS = 10  # a person waits for the page
 class SheetChoice(NamedTuple):
     """All columns of a sheet; only those with Evidence.CHOICE were chosen.
 
-    `open_kinds` are the kinds of prices for which the person has not answered “bottle or case?” now.
+    `answer` is what the person has now said to “bottle or case?”, or "". Prices of the `open_kinds` need one.
     """
 
     columns: Sequence[Column]
+    answer: str
     open_kinds: Collection[str]
 
 
@@ -90,14 +99,19 @@ def _update_settings(stored: CatalogueSettings, choices: Choices, file: Catalogu
     """Puts the choices into the merchant's settings, in memory."""
     earlier = dict(stored.chosen_columns)
     for name in earlier.keys() - {sheet["name"] for sheet in file.sheets or ()}:
-        stored.chosen_columns[name] = earlier[name] and _forget_unanswered(earlier[name])
+        stored.chosen_columns[name] = earlier[name] and {**earlier[name], ABSENT: ""}
     for name, choice in choices.items():
         if choice is None:
             stored.chosen_columns[name] = None
             continue
         kinds = _add_choices(earlier.get(name) or {}, choice.columns)
         answered = {} if ColumnKind.PRICE in stored.columns else find_sheet_choices(earlier, name)
-        stored.chosen_columns[name] = _leave_unanswered(kinds, choice.open_kinds, answered)
+        if not choice.answer:
+            kinds = _leave_unanswered(kinds, choice.open_kinds, answered)
+        was_one_bottle = ONE_BOTTLE in answered and not choice.answer
+        if (choice.answer == PER_BOTTLE or was_one_bottle) and ColumnKind.BOTTLE_PRICE in kinds.values():
+            kinds[ONE_BOTTLE] = ""
+        stored.chosen_columns[name] = kinds
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
 
 
@@ -129,11 +143,6 @@ def _leave_unanswered(kinds: SheetChoices, open_kinds: Collection[str], earlier:
         else:
             noted[key] = kind
     return noted
-
-
-def _forget_unanswered(kinds: SheetChoices) -> dict[str, str]:
-    """Keeps a sheet that the list no longer has from making the rows of each renamed sheet wait."""
-    return {key: kind for key, kind in kinds.items() if not key.startswith(UNANSWERED)}
 
 
 def _agrees(kind: str, name: str, choices: Choices) -> bool:

@@ -865,13 +865,16 @@ def test_its_waiting_prices_give_two_more_emails_when_the_list_answers(upgraded:
 
 @pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
 @pytest.mark.usefixtures("quayside", "without_pauses")
-def test_after_half_an_hour_without_its_list_only_the_price_with_a_known_rate_is_emailed(
+def test_its_waiting_prices_go_on_waiting_after_half_an_hour_without_its_list(
     upgraded: Values, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     collect_emails()
     set_clock(monkeypatch, timezone.now() + timedelta(minutes=31))
+    waits = ListWait.objects.exclude(entered_price=None)
+    waiting = set(waits.values_list("system_id", "entered_price"))
     run_job("due-sources")
-    assert collect_emails() == [(INES, "$42")]
+    assert collect_emails() == []
+    assert set(waits.values_list("system_id", "entered_price")) == waiting != set()
 
 
 @pytest.mark.parametrize("upgraded", ["39240695"], indirect=True)

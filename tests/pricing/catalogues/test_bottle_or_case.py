@@ -110,11 +110,26 @@ def test_saving_a_list_without_cases_gives_no_answer_for_later_ones(shop, operat
     assert (taken(shop, PACKS, hours=24).status, prices()) == ("done", [14])
 
 
-def test_a_title_that_a_heading_contradicts_gives_no_answer(shop, operator):
+@pytest.mark.parametrize(("answer", "price"), [(BOTTLE, 60), (CASE, 10)])
+def test_a_title_that_a_heading_contradicts_gives_no_answer_for_the_rows_below_that(shop, operator, answer, price):
     rows = ("Wine,Pack,Price", "Marten Rioja 2018,6,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
     taken(shop, csv(*rows, head="All prices per bottle,,"))
     assert (save(operator, {}), prices()) == (True, [14])
-    assert (save(operator, BOTTLE), prices()) == (False, [14, 60])
+    for changes in (answer, {}):
+        assert (save(operator, changes), prices()) == (False, sorted([14, price]))
+
+
+def test_a_renamed_sheet_does_not_take_the_title_of_a_sheet_without_an_answer(shop, operator):
+    taken(shop, PACKS, chosen_columns={"Shop": {"UNANSWERED price": "bottle_price"}, "Cases": {"price": "price"}})
+    assert prices() == [14]
+
+
+def test_a_sheet_that_was_absent_for_a_while_keeps_its_columns(shop, operator):
+    absent = {"wine": "title", "UNANSWERED taler": "price", "price": ""}
+    taken(shop, PACKS, chosen_columns={"": {"wine": "title"}, "Sheet 0": absent})
+    save(operator, BOTTLE)
+    taken(shop, workbook([["Wine", "Price", "Taler"], ["Falk Riesling 2020", 9, 15]]), hours=24)
+    assert 15 in prices()
 
 
 def test_an_answer_holds_for_later_sheets_although_an_earlier_one_had_none(shop, operator):

@@ -11,10 +11,10 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 ROWS = ("Hollin Barolo,2019,Blle,60.00", "Hollin Barolo,2019,Magnum,130.00", "Marten Rioja,2018,DBt,8.00")
 
 
-@pytest.mark.parametrize("name", ["Type", "Extra"])
-def test_the_page_proposes_the_column_as_the_size_and_an_unknown_word_gets_no_offer(client, name):
+@pytest.mark.parametrize(("name", "rows"), [("Type", ROWS), ("Extra", ROWS), ("Extra", ROWS[:2])])
+def test_the_page_proposes_the_column_as_the_size_and_an_unknown_word_gets_no_offer(client, name, rows):
     shop = Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
-    file = taken(shop, csv(*ROWS, head=f"Wine,Vintage,{name},Price"))
+    file = taken(shop, csv(*rows, head=f"Wine,Vintage,{name},Price"))
     operator = staff(client, *RIGHTS)
 
     operator.post(*open_choice(operator, file))

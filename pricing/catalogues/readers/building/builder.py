@@ -97,7 +97,7 @@ class RowBuilder:
         title_column = self.column(ColumnKind.TITLE)
         is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
         self.is_unit_chosen = is_unit_chosen(self.price, settings) and not layout.is_unit_unanswered
-        self.is_bottle_chosen = self.is_unit_chosen and self.price.kind == ColumnKind.BOTTLE_PRICE
+        self.is_bottle_chosen = layout.is_one_bottle and self.price.kind == ColumnKind.BOTTLE_PRICE
         self.cases = CaseRows(
             title=title_column if ColumnKind.TITLE in places else self.column(ColumnKind.TITLE_REST),
             size=self.size_column,
@@ -241,8 +241,7 @@ class RowBuilder:
             self.defaults["category"] = context.colour
 
     def _find_unit(self, cells: list[str]) -> PriceUnit:
-        is_priced_by_case = self.sections.outer.per == PER_CASE  # “Prices per case”, unlike “Cases of 6”
-        if self.is_below_cases and self.is_bottle_chosen and not is_priced_by_case and self._has_only_pack(cells):
+        if self.is_below_cases and self.is_bottle_chosen and self._has_only_pack(cells):
             return PriceUnit(PER_BOTTLE)
         return self.unit if self.unit_place == EMPTY else self._read_unit(cells)
 

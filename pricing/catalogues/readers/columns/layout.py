@@ -10,7 +10,13 @@ from pricing.catalogues.readers.cells import sections
 from pricing.catalogues.readers.cells.sections import Context
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.price_choice import choose_prices
-from pricing.catalogues.readers.columns.saved_choices import SheetChoices, find_kind, find_sheet_choices, is_unanswered
+from pricing.catalogues.readers.columns.saved_choices import (
+    ONE_BOTTLE,
+    SheetChoices,
+    find_kind,
+    find_sheet_choices,
+    is_unanswered,
+)
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.tables.headers import PER_CASE, find_pack, read_name
@@ -24,7 +30,7 @@ class Layout:
     """The columns of a sheet, the place of each kind, and what is stated for all rows.
 
     A sheet with a `problem` cannot be read. `is_unit_unanswered`: a person has chosen the price's column, but has not
-    said whether it is for a bottle or a case.
+    said whether it is for a bottle or a case. `is_one_bottle`: their answer was “one bottle”.
     """
 
     columns: list[Column]
@@ -32,6 +38,7 @@ class Layout:
     context: Context
     problem: str = ""
     is_unit_unanswered: bool = False
+    is_one_bottle: bool = False
 
     @property
     def is_price_list(self) -> bool:
@@ -62,7 +69,7 @@ def read_layout(
     if kept:
         columns = _keep(columns, kept)
 
-    layout = Layout(columns, _find_places(columns, named, guesses), stated)
+    layout = Layout(columns, _find_places(columns, named, guesses), stated, is_one_bottle=ONE_BOTTLE in choices)
     if price := layout.price:
         context = sections.combine((stated, _read_price_context(price)))
         layout = replace(layout, context=context, is_unit_unanswered=is_unanswered(choices, keys[price.place]))

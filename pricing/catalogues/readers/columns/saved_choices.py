@@ -1,15 +1,22 @@
 """Reads the setting `chosen_columns`, in which a sheet has the kinds of its columns by their keys. Pure.
 
-`{"price": "price"}` also says that the price of a row with a case is for the whole case. If a person has chosen the
-column without saying that, it is `{"UNANSWERED price": "price"}`. No column has such a key, since keys are lower case.
-So it is for `bottle_price`, if a title has suggested that kind, and a heading such as “Cases of 6” puts it in doubt.
+A price's entry also has the answer to “bottle or case?”. Its marks cannot be keys of columns, which are lower case.
+
+{"price": "price"}             The price of a row with a case is for the whole case.
+{"price": "bottle_price"}      Prices are for one bottle, except below a heading such as “Cases of 6”.
+the same and "ONE BOTTLE"      They are for one bottle there too, if the row has a pack.
+{"UNANSWERED price": "price"}  A person has chosen the column, but given no answer. Its kind may be either of these.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
+from pricing.catalogues.readers.options import ColumnKind
+
 UNANSWERED = "UNANSWERED "
+ONE_BOTTLE = "ONE BOTTLE"
+ABSENT = "ABSENT SHEET"  # the list no longer had this sheet, so its lack of an answer holds up no other
 SheetChoices = Mapping[str, str]
 
 
@@ -18,8 +25,12 @@ def find_sheet_choices(chosen_columns: Mapping[str, SheetChoices | None], sheet_
     if own := chosen_columns.get(sheet_name):
         return own
     of_others: dict[str, str] = {}
-    for choices in chosen_columns.values():
-        of_others.update(choices or {})
+    for choices in filter(None, chosen_columns.values()):
+        for key, kind in choices.items():
+            if not key.startswith(UNANSWERED):
+                of_others[key] = kind
+            elif ABSENT not in choices:
+                of_others[key] = ColumnKind.PRICE  # another sheet's title does not make it the price of a bottle
     return of_others
 
 

@@ -61,7 +61,10 @@ def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) 
         elif column.place in contradicting:
             yield Question(column.place, _ask_about_rival(column, cells, layout), is_about_change=True)
         elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
-            yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
+            is_size = topic == TOPICS[ColumnKind.SIZE] and find_size_words(column, cells, layout)
+            proposal = ColumnKind.SIZE if is_size else ""
+            text = _ask_about_topic(column, cells, topic)
+            yield Question(column.place, text, is_about_change=True, proposal=proposal)
         elif words := find_size_words(column, cells, layout):
             text = _ask_about_size_words(column, words)
             yield Question(column.place, text, proposal=ColumnKind.SIZE)
