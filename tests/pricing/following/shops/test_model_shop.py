@@ -371,10 +371,10 @@ def emailed_prices():
     return [(int(match[1]), int(match[2]), Decimal(match[3])) for match in found if match]
 
 
-def find_missed(arrivals):
+def find_missed(arrivals, emails):
     """Returns the wines that we have not recorded as arrivals, and the bottles that no email names."""
     recorded = {bottle_of(wine) for wine in Wine.objects.filter(pk__in=Arrival.objects.values("wine_id"))}
-    texts = " ".join(email.body for email in mail.outbox)
+    texts = " ".join(email.body for email in emails)
     unnamed = {wine for wine in arrivals if wine.size_ml == 750 and f"Cuvée {wine.cuvee} {wine.year}" not in texts}
     return (arrivals - recorded) | unnamed
 
@@ -384,7 +384,7 @@ def run_shop(site, set_up, seed):
     merchant = open_shop(site, SET_UPS[set_up], seed)
     shop, steps, emails = merchant.shop, [], 0
     possible = set(shop.prices_on_sale())
-    seen = set(shop.offers())
+    seen, sent = set(shop.offers()), []
     for _ in range(STEPS):
         announced_before, mail.outbox = len(announced_prices()), []
         shop.pass_minutes(15)
@@ -397,7 +397,8 @@ def run_shop(site, set_up, seed):
             true_prices = possible = set(shop.prices_on_sale())
         assert set(emailed_prices()) <= {(wine.cuvee, wine.year, price) for wine, price in true_prices}, steps
         assert not AnyOffer.objects.filter(tax="excluded").exists(), steps
-        assert not find_missed(shop.offers().keys() - seen), steps
+        sent += mail.outbox  # an offer may be emailed, and lapse until the next step
+        assert not find_missed(shop.offers().keys() - seen, sent), steps
         seen.update(shop.offers())
         emails += len(emailed_prices())
     if merchant.is_followed:
