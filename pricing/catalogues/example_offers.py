@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 from pricing import labels
 from pricing.catalogues.readers.building.listing_details import price_for_bottle, price_for_case
 from pricing.catalogues.readers.report.examples import PickedRow
-from pricing.catalogues.readers.rows import RawRow, RejectedRow
+from pricing.catalogues.readers.report.sheets import UnitQuestion
+from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import format_volume
@@ -58,9 +59,11 @@ def describe(picked: PickedRow, interpreter: RowInterpreter, now: datetime) -> d
     return example | {"bottle_price": str(bottle_price), "currency": read.currency, "note": note}
 
 
-def describe_answers(row: RawRow, interpreter: RowInterpreter, now: datetime) -> dict[str, dict[str, Any]]:
+def describe_answers(question: UnitQuestion, interpreter: RowInterpreter, now: datetime) -> dict[str, dict[str, Any]]:
     """Returns a row's offer under each answer to “bottle or case?”, as examples are stored."""
-    by_answer = {PER_BOTTLE: price_for_bottle(row), PER_CASE: price_for_case(row)}
+    row = question.row
+    as_bottle = row._replace(unclear=labels.HEADING_NAMES_CASES) if question.is_below_cases else price_for_bottle(row)
+    by_answer = {PER_BOTTLE: as_bottle, PER_CASE: price_for_case(row)}
     offers = {}
     for answer, answered in by_answer.items():
         offers[answer] = describe(PickedRow(answered, is_cheapest=False, is_dearest=False), interpreter, now)

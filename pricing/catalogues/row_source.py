@@ -206,7 +206,7 @@ class CatalogueReader:
         if interpreter:
             described["examples"] = [example_offers.describe(picked, interpreter, now) for picked in sheet.examples]
         if question := sheet.unit_question:
-            offers = example_offers.describe_answers(question.row, interpreter, now) if interpreter else {}
+            offers = example_offers.describe_answers(question, interpreter, now) if interpreter else {}
             described["unit_question"] = {"text": question.text, "offers": offers}
         return described
 

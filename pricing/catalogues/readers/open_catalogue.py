@@ -148,7 +148,8 @@ class Catalogue:
             report.examples = examples.pick(also=doubted, cases=builder.case_examples.list_all())
             if builder.cases.waiting:
                 text = write_unit_question(builder.cases, builder.price)
-                report.unit_question = UnitQuestion(text, builder.cases.pick_example())
+                row = builder.cases.pick_example()
+                report.unit_question = UnitQuestion(text, row, is_below_cases=row in builder.waiting_below_cases)
 
     def _ask_about_sheet(
         self, builder: RowBuilder, report: SheetReport, rows_before: int, repeated_before: int

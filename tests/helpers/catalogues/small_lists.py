@@ -25,6 +25,7 @@ REASONS = {
     UNREADABLE_COUNT: "unreadable count",
     UNIT_MISSING: "no unit",
     DIFFERENT_SIZES: "different sizes",
+    labels.HEADING_NAMES_CASES: "heading",
     "Give both prices": "sale price",
 }
 

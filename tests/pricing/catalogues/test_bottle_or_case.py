@@ -110,13 +110,16 @@ def test_saving_a_list_without_cases_gives_no_answer_for_later_ones(shop, operat
     assert (taken(shop, PACKS, hours=24).status, prices()) == ("done", [14])
 
 
-@pytest.mark.parametrize(("answer", "price"), [(BOTTLE, 60), (CASE, 10)])
-def test_a_title_that_a_heading_contradicts_gives_no_answer_for_the_rows_below_that(shop, operator, answer, price):
+@pytest.mark.parametrize(("answer", "offers"), [(BOTTLE, [14]), (CASE, [10, 14])])
+def test_a_title_that_a_heading_contradicts_gives_no_answer_for_the_rows_below_that(shop, operator, answer, offers):
     rows = ("Wine,Pack,Price", "Marten Rioja 2018,6,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
-    taken(shop, csv(*rows, head="All prices per bottle,,"))
+    file = taken(shop, csv(*rows, head="All prices per bottle,,"))
+    assert re.findall(r"We would publish (\S+) a bottle", operator.get(open_choice(operator, file)[0]).text) == [
+        "$10.00"
+    ]
     assert (save(operator, {}), prices()) == (True, [14])
     for changes in (answer, {}):
-        assert (save(operator, changes), prices()) == (False, sorted([14, price]))
+        assert (save(operator, changes), prices()) == (False, offers)
 
 
 def test_a_renamed_sheet_does_not_take_the_title_of_a_sheet_without_an_answer(shop, operator):

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from operator import itemgetter
 
+from pricing import labels
 from pricing.catalogues.readers.building.case_examples import CaseExamples
 from pricing.catalogues.readers.building.full_names import FullNames
 from pricing.catalogues.readers.building.lookalikes import Lookalikes
@@ -105,6 +106,7 @@ class RowBuilder:
             is_answered=self.is_unit_chosen,
             is_documented=not is_merchants_own,
         )
+        self.waiting_below_cases: list[RawRow] = []
         self.case_examples = CaseExamples(size_place=self.size_column.place, pack_place=self.pack_place)
         self.shows_cases = is_merchants_own and not self.price.per
         self.bottles = BottleColumns(
@@ -171,7 +173,7 @@ class RowBuilder:
             fields[name] = cells[place]
         fields["price"] = cells[self.price.place]
         fields["currency"] = fields["currency"] or self.context.currency
-        unit = self._find_unit(cells)
+        unit = self.unit if self.unit_place == EMPTY else self._read_unit(cells)
         if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
             fields["price"] = cells[self.case_place]  # sold only by the case
             unit = PriceUnit(PER_CASE, unit.pack)
@@ -198,9 +200,7 @@ class RowBuilder:
             terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
         raw = RawRow._make((line, *fields.values()))
-        per = "" if self.is_below_cases and self._has_only_pack(cells) else unit.per
-        if per not in (PER_BOTTLE, PER_CASE):
-            raw = self.cases.check(raw, cells, name=name, heading=self.context.size_text, per=per)
+        raw = self._check_case(raw, cells, name, unit)
         # A fast check for almost all rows.
         is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
         if is_short and raw.title and not is_no_id(raw.source_id):
@@ -240,10 +240,22 @@ class RowBuilder:
         if ColumnKind.COLOUR not in self.places:
             self.defaults["category"] = context.colour
 
-    def _find_unit(self, cells: list[str]) -> PriceUnit:
-        if self.is_below_cases and self.is_bottle_chosen and self._has_only_pack(cells):
-            return PriceUnit(PER_BOTTLE)
-        return self.unit if self.unit_place == EMPTY else self._read_unit(cells)
+    def _check_case(self, row: RawRow, cells: list[str], name: str, unit: PriceUnit) -> RawRow:
+        """Returns the row, marked as unclear if its price may be for one bottle or for its case."""
+        if self.is_below_cases and self._has_only_pack(cells):
+            return self._check_below_cases(row, cells, name)
+        if unit.per in (PER_BOTTLE, PER_CASE):
+            return row
+        return self.cases.check(row, cells, name=name, heading=self.context.size_text, per=unit.per)
+
+    def _check_below_cases(self, row: RawRow, cells: list[str], name: str) -> RawRow:
+        """Checks a row with a pack below a heading of cases. The answer “one bottle” may not be meant for it."""
+        if self.is_bottle_chosen:
+            return row._replace(unclear=labels.HEADING_NAMES_CASES)
+        checked = self.cases.check(row, cells, name=name, heading=self.context.size_text, per="")
+        if self.cases.waiting[-1:] == [checked]:
+            self.waiting_below_cases.append(checked)
+        return checked
 
     def _read_unit(self, cells: list[str]) -> PriceUnit:
         """Returns what a row's price is for. Its cell overrides a title, but not the name of the price's column."""

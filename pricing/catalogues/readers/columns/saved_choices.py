@@ -4,7 +4,7 @@ A price's entry also has the answer to “bottle or case?”. Its marks cannot b
 
 {"price": "price"}             The price of a row with a case is for the whole case.
 {"price": "bottle_price"}      Prices are for one bottle, except below a heading such as “Cases of 6”.
-the same and "ONE BOTTLE"      They are for one bottle there too, if the row has a pack.
+the same and "ONE BOTTLE"      A person has said “one bottle”, so a row with a pack waits below such a heading.
 {"UNANSWERED price": "price"}  A person has chosen the column, but given no answer. Its kind may be either of these.
 """
 
@@ -21,16 +21,29 @@ SheetChoices = Mapping[str, str]
 
 
 def find_sheet_choices(chosen_columns: Mapping[str, SheetChoices | None], sheet_name: str) -> SheetChoices:
-    """Returns the choices for a sheet. One with a new name takes those of the other sheets."""
+    """Returns the choices for a sheet. One with a new name takes those of the other sheets, and their doubts."""
     if own := chosen_columns.get(sheet_name):
         return own
-    of_others: dict[str, str] = {}
+
+    of_absent: dict[str, str] = {}  # prices without an answer, which count only if no other sheet has the column
+    kinds: dict[str, str] = {}
+    unanswered = set()
     for choices in filter(None, chosen_columns.values()):
-        for key, kind in choices.items():
-            if not key.startswith(UNANSWERED):
-                of_others[key] = kind
-            elif ABSENT not in choices:
-                of_others[key] = ColumnKind.PRICE  # another sheet's title does not make it the price of a bottle
+        for marked_key, kind in choices.items():
+            key = marked_key.removeprefix(UNANSWERED)
+            if key == marked_key:
+                kinds[key] = kind
+            elif ABSENT in choices:
+                of_absent[key] = kind
+            else:
+                kinds[key] = kind
+                unanswered.add(key)
+
+    unanswered |= of_absent.keys() - kinds.keys()
+    of_others = {}
+    for key, kind in (of_absent | kinds).items():
+        needs_answer = key in unanswered and kind in (ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
+        of_others[UNANSWERED + key if needs_answer else key] = kind
     return of_others
 
 

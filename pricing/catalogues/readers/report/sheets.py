@@ -35,6 +35,7 @@ class UnitQuestion:
 
     text: str
     row: RawRow
+    is_below_cases: bool  # so the answer “one bottle” leaves it waiting
 
 
 @dataclass

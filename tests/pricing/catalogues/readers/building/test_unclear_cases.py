@@ -177,7 +177,13 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
 @cases(
     case("no answer", BELOW_CASES, "waits: bottle or case", "168 for 12 x 750 ml", ASKS, chosen_columns=UNANSWERED),
     case("the case", BELOW_CASES, "60 for 12 x 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="price")),
-    case("a bottle", BELOW_CASES, "60 for 750 ml", "168 for 12 x 750 ml", chosen_columns=ONE_BOTTLE),
+    case("a bottle", BELOW_CASES, "waits: heading", "168 for 12 x 750 ml", chosen_columns=ONE_BOTTLE),
+    case(
+        "a bottle, with a heading further down",
+        "Wine;Pack;Price | Barolo 2019;6;60 | Per case of 6;; | Rioja 2019;6;84",
+        *("60 for 750 ml", "waits: heading"),
+        chosen_columns=ONE_BOTTLE,
+    ),
     case(
         "only the column is a price per bottle, as earlier releases saved it",
         "Wine;Pack;Price | Barolo 2019;6;60 | Per case;; | Rioja 2019;6;84",
@@ -191,6 +197,30 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
     ),
 )
 def test_the_answer_decides_for_a_row_with_a_pack_below_a_heading_of_cases(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+@cases(
+    case(
+        "the last sheet's kind counts, though another has no answer",
+        "Wine;Size;Price | Barolo 2019;6 x 75cl;66",
+        "66 for 750 ml",
+        chosen_columns={"Reds": {"UNANSWERED price": "price"}, "January": {"price": "bottle_price"}},
+    ),
+    case(
+        "a price stays ignored",
+        "Wine;Price;Private | Barolo 2019;9;15",
+        "15 for 750 ml",
+        chosen_columns={"Reds": {"UNANSWERED price": "price"}, "January": {"price": "", "UNANSWERED private": "price"}},
+    ),
+    case(
+        "only an absent sheet has the column",
+        "Wine;Pack;Private | Barolo 2019;6;60",
+        *("waits: bottle or case", ASKS),
+        chosen_columns={"January": {"UNANSWERED private": "price", "ABSENT SHEET": ""}},
+    ),
+)
+def test_a_renamed_sheet_takes_the_choices_of_the_others(data, settings, expected):
     assert read_offers(data, **settings) == expected
 
 
