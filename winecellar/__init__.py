@@ -9,7 +9,7 @@ from importlib.util import find_spec
 
 from jobs.lib import deprecation
 
-__version__ = "0.13.0"
+__version__ = "0.14.0"
 
 if find_spec("fcntl") is None:  # each command would fail at that import
     sys.exit("Winecellar does not run on Windows. Use WSL: https://learn.microsoft.com/windows/wsl/")
