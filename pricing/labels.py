@@ -115,8 +115,8 @@ BOTTLE_OR_WHOLE_CASE = (
     " with the column name “Price per bottle” or a size such as 6 x 75cl."
 )
 HEADING_NAMES_CASES = (
-    "The prices are for one bottle, but the heading above this row names cases. If its price is for one bottle too,"
-    " name the column “Price per bottle” in the file."
+    "The prices are for one bottle, but the heading above this row names cases. If this row's price is for one bottle"
+    " too, name the column “Price per bottle” in the file."
 )
 EXAMPLE_CASE = "The row names a case: “{cell}”."
 EXAMPLE_CHEAPEST = "The cheapest."
