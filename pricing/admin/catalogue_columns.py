@@ -63,7 +63,7 @@ class SheetForm(ColumnChoiceForm):
             for place, column in enumerate(sheet["columns"])
         ]
         self.open_kinds = {ColumnKind.PRICE}
-        if self.unit_question and any(column.kind == ColumnKind.BOTTLE_PRICE for column in self.all_columns):
+        if self.unit_question and _has_bottle_price(self.all_columns):
             self.open_kinds.add(ColumnKind.BOTTLE_PRICE)  # a title has suggested it, so keeping it is no answer
         always, others = _split_columns(self.all_columns, sheet)
         self.part = Paginator(others, COLUMNS_IN_PART).get_page(part)
@@ -104,6 +104,8 @@ class SheetForm(ColumnChoiceForm):
             return None
         if answer == PER_BOTTLE:
             columns = _change_kind(columns, ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
+        elif _has_bottle_price(columns) and not _has_bottle_price(self.all_columns):
+            answer = PER_BOTTLE  # the person has said the same by changing the column
         return SheetChoice(columns, answer, self.open_kinds)
 
     def lacks_answer(self) -> bool:
@@ -140,6 +142,10 @@ class SheetForm(ColumnChoiceForm):
     def _fits_answer(self, kinds: set[str]) -> bool:
         price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
         return price_kind in (*self.open_kinds, KIND_OF_ANSWER[self.answer])
+
+
+def _has_bottle_price(columns: Sequence[Column]) -> bool:
+    return any(column.kind == ColumnKind.BOTTLE_PRICE for column in columns)
 
 
 def _change_kind(columns: Sequence[Column], old: ColumnKind, new: ColumnKind) -> list[Column]:

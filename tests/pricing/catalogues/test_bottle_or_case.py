@@ -17,7 +17,8 @@ from tests.helpers.pricing.admin import staff
 from tests.helpers.sources.following import after_the_wait, preview
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
-PACKS = csv("Marten Rioja,2018,1,14.00", "Hollin Barolo,2019,6,60.00", head="Wine,Vintage,Pack,Price")
+HEAD = "Wine,Vintage,Pack,Price"
+PACKS = csv("Marten Rioja,2018,1,14.00", "Hollin Barolo,2019,6,60.00", head=HEAD)
 BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
 
 
@@ -120,6 +121,13 @@ def test_a_title_that_a_heading_contradicts_gives_no_answer_for_the_rows_below_t
     assert (save(operator, {}), prices()) == (True, [14])
     for changes in (answer, {}):
         assert (save(operator, changes), prices()) == (False, offers)
+
+
+def test_changing_the_column_to_a_price_per_bottle_is_the_answer_one_bottle(shop, operator):
+    taken(shop, csv("Marten Rioja,2018,6,84.00", "Cases of 6,,,", "Hollin Barolo,2019,6,60.00", head=HEAD))
+    assert (save(operator, CASE), prices()) == (False, [10, 14])
+    for changes in ({"sheet0-column_3": "bottle_price"}, {}):
+        assert (save(operator, changes), prices()) == (False, [84])
 
 
 def test_a_renamed_sheet_does_not_take_the_title_of_a_sheet_without_an_answer(shop, operator):

@@ -47,6 +47,7 @@ class ListLayout:
     `times` stands between count and size, and `after_count` follows a count in a column of its own.
     With `names_only_other_units`, the next column is empty for the sizes that are in `unit`.
     A list that `is_long` has single bottles, and only a few rows with a case or a stray unit.
+    With `has_case_headings`, the cases stand below headings such as “Cases of 6”, whatever their prices are for.
     """
 
     language: str
@@ -71,6 +72,7 @@ class ListLayout:
     names_only_other_units: bool
     further_columns: tuple[str, ...]
     is_long: bool
+    has_case_headings: bool
 
     @property
     def is_clear(self) -> bool:
@@ -115,6 +117,7 @@ def choose_layout(random: Random) -> ListLayout:
         names_only_other_units=unit_in == "next column" and random.random() < 0.5,
         further_columns=tuple(name for name in FURTHER_COLUMNS if random.random() < 0.3),
         is_long=random.random() < (0.6 if prices in PLAIN else 0.2),
+        has_case_headings=sizes is Sizes.TWO_COLUMNS and prices in PLAIN and random.random() < 0.5,
     )
 
 

@@ -7,6 +7,7 @@ from decimal import Decimal
 from random import Random
 from typing import NamedTuple
 
+from pricing.catalogues.readers.columns.saved_choices import ONE_BOTTLE
 from tests.helpers.catalogues.model_merchant import wines
 from tests.helpers.catalogues.model_merchant.layouts import (
     FOR_CASE,
@@ -96,14 +97,21 @@ def write_list(layout: ListLayout, random: Random) -> WrittenList:
     by_line = {}
     heading = ""
     for row, own_cells in zip(rows, cells, strict=True):
-        if layout.sizes is Sizes.HEADING_ALONE and heading != _write_volume(row.stock.size_ml, layout):
-            heading = _write_volume(row.stock.size_ml, layout)
+        if heading != _write_heading(row.stock, layout):
+            heading = _write_heading(row.stock, layout)
             lines.append([heading])
         lines.append([own_cells[column] for column in columns])
         has_own_word = own_cells.get("type") in OWN_WORDS.values()
         is_readable = row.is_readable and not has_own_word and not _has_two_sizes(own_cells, layout)
-        by_line[len(lines)] = row._replace(is_readable=is_readable)
+        contradicts_heading = layout.has_case_headings and heading and layout.prices not in FOR_CASE
+        by_line[len(lines)] = row._replace(is_readable=is_readable and not contradicts_heading)
     return WrittenList(_write_file(lines, layout), by_line, _list_answers(layout))
+
+
+def _write_heading(stock: Stock, layout: ListLayout) -> str:
+    if layout.sizes is Sizes.HEADING_ALONE:
+        return _write_volume(stock.size_ml, layout)
+    return f"Cases of {stock.count}" if layout.has_case_headings and stock.count > 1 else ""
 
 
 def _choose_rows(layout: ListLayout, random: Random) -> list[WrittenRow]:
@@ -131,6 +139,8 @@ def _choose_rows(layout: ListLayout, random: Random) -> list[WrittenRow]:
     random.shuffle(rows)
     if layout.sizes is Sizes.HEADING_ALONE:
         rows.sort(key=lambda row: row.stock.size_ml)
+    if layout.has_case_headings:
+        rows.sort(key=lambda row: row.stock.count)
     return rows
 
 
@@ -267,7 +277,8 @@ def _list_answers(layout: ListLayout) -> dict[str, str]:
         "count": "pack",
         "pack": "pack",
     }
-    return {_word(column, layout).casefold(): kind for column, kind in kinds.items()}
+    answers = {_word(column, layout).casefold(): kind for column, kind in kinds.items()}
+    return answers | {ONE_BOTTLE: ""} if layout.prices is Prices.PLAIN_FOR_BOTTLE else answers
 
 
 def _write_header(column: str, layout: ListLayout) -> str:
