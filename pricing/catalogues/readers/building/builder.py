@@ -242,6 +242,8 @@ class RowBuilder:
 
     def _check_case(self, row: RawRow, cells: list[str], name: str, unit: PriceUnit) -> RawRow:
         """Returns the row, marked as unclear if its price may be for one bottle or for its case."""
+        if self.is_below_cases and self._has_other_case_price(row, cells):
+            return row._replace(unclear=labels.HEADING_NAMES_CASES)
         if self.is_below_cases and self._has_only_pack(cells):
             return self._check_below_cases(row, cells, name)
         if unit.per in (PER_BOTTLE, PER_CASE):
@@ -267,6 +269,11 @@ class RowBuilder:
             return PriceUnit(stated.per, stated.pack or self.unit.pack)
         is_in_case = cells[self.pack_place] not in ("", "1")
         return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
+
+    def _has_other_case_price(self, row: RawRow, cells: list[str]) -> bool:
+        """Returns whether a row without a unit has a case's price beside the one that we use."""
+        case_price = cells[self.case_place]
+        return not is_no_price(case_price) and case_price != row.price and not cells[self.unit_place]
 
     def _has_only_pack(self, cells: list[str]) -> bool:
         """Returns whether a row has a pack, but no unit. “Cases of 12” above it may only say what it comes in."""

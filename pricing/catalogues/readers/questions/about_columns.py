@@ -14,7 +14,7 @@ from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.questions.rivals import find_contradicting
-from pricing.catalogues.readers.questions.size_words import find_size_words
+from pricing.catalogues.readers.questions.size_words import are_mostly_sizes, find_size_words
 from pricing.catalogues.readers.questions.unused_columns import find_topic
 from pricing.tables.columns import Column, Evidence
 
@@ -62,12 +62,12 @@ def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) 
             yield Question(column.place, _ask_about_rival(column, cells, layout), is_about_change=True)
         elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
             is_size = topic == TOPICS[ColumnKind.SIZE] and find_size_words(column, cells, layout)
-            proposal = ColumnKind.SIZE if is_size else ""
+            proposal = ColumnKind.SIZE if is_size and are_mostly_sizes(cells) else ""
             text = _ask_about_topic(column, cells, topic)
             yield Question(column.place, text, is_about_change=True, proposal=proposal)
         elif words := find_size_words(column, cells, layout):
-            text = _ask_about_size_words(column, words)
-            yield Question(column.place, text, proposal=ColumnKind.SIZE)
+            proposal = ColumnKind.SIZE if are_mostly_sizes(cells) else ""
+            yield Question(column.place, _ask_about_size_words(column, words), proposal=proposal)
 
 
 def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:

@@ -35,6 +35,12 @@ def find_size_words(column: Column, cells: Sequence[str], layout: Layout) -> lis
     return []
 
 
+def are_mostly_sizes(cells: Sequence[str]) -> bool:
+    """Returns whether most cells are words for sizes. A single “Balthazar” may be the name of a range."""
+    sizes = {word for word in set(cells) if _read_volume(word)}
+    return sum(cell in sizes for cell in cells) > len(cells) / 2
+
+
 def _read_volume(word: str) -> int | None:
     """Returns the millilitres that a word such as “Magnum” stands for. A number or a case is no such word."""
     packing = None if is_amount(word) else try_read_packing(spell_out(word))

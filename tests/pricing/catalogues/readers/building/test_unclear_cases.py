@@ -200,6 +200,26 @@ def test_the_answer_decides_for_a_row_with_a_pack_below_a_heading_of_cases(data,
     assert read_offers(data, **settings) == expected
 
 
+BOTH_PRICES = "Wine;Price;Case price | Cases of 6;; | Barolo 2019;"
+
+
+@cases(
+    case("two prices", BOTH_PRICES + "13;78", "waits: heading"),
+    case("the same price twice", BOTH_PRICES + "78;78", "78 for 6 x 750 ml"),
+    case("only the case's", BOTH_PRICES + ";78", "78 for 6 x 750 ml"),
+    case("only the plain one", BOTH_PRICES + "78;", "78 for 6 x 750 ml"),
+    case("no heading", "Wine;Price;Case price | Barolo 2019;13;78", "13 for 750 ml"),
+    case(
+        "the row has its own unit",
+        "Wine;Price;Price per;Case price | Cases of 6;;; | Barolo 2019;13;bottle;78",
+        "13 for 750 ml",
+        chosen_columns=choose(price_per="price_per"),
+    ),
+)
+def test_a_heading_of_cases_does_not_divide_a_price_that_stands_beside_the_cases_price(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
 @cases(
     case(
         "the last sheet's kind counts, though another has no answer",
