@@ -23,7 +23,7 @@ from pricing.listings import recording, shop_products
 from pricing.listings.identifying.same_rows import RowName, is_derived
 from pricing.listings.results import KeptReason, ListingResult
 from pricing.listings.state import DETAIL_COLUMNS, RowDigests, listing_details
-from pricing.listings.waits import list_waits, shown_prices
+from pricing.listings.waits import doubted_prices, list_waits, shown_prices
 from pricing.models import CatalogueFile, CatalogueRemark, Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
 from pricing.names.products import is_wine
@@ -76,6 +76,7 @@ def record_rows(
         attributes={"catalogue_file": str(file.pk)},
         now=now,
     )
+    doubted_prices.lapse_changed(file.merchant, settled, now=now)
     list_waits.end_answered(file, settled.prices, listings)
 
     # Report the other rows.

@@ -64,6 +64,7 @@ class _ListingBatch:
     removed: str | None
     removed_at: datetime
     remaining: Collection[str]
+    unconfirmed: Collection[str]
     is_public: bool
     has_arrivals: bool
     file: FileContext
@@ -106,6 +107,7 @@ def record_prices(
     removed: str | None = None,
     removed_at: datetime | None = None,
     remaining: Collection[str] = (),
+    unconfirmed: Collection[str] = (),
     is_public: bool = True,
     has_arrivals: bool = False,
     file: FileContext = NO_FILE,
@@ -116,11 +118,13 @@ def record_prices(
     `removed` is a system ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
     since `removed_at`, except for those in `prices`. Their results follow at the end.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
+    `unconfirmed` has those of `prices` that come without a price, but may not have sold out: their offers lapse.
     `is_public` is False for the webhook of a draft or a hidden product.
     `has_arrivals`: a listing that is new to us is also new at the shop.
     """
+    removed_at = removed_at or now
     batch = _ListingBatch(
-        merchant, prices, attributes, now, removed, removed_at or now, remaining, is_public, has_arrivals, file
+        merchant, prices, attributes, now, removed, removed_at, remaining, unconfirmed, is_public, has_arrivals, file
     )
     while True:
         try:
@@ -374,7 +378,7 @@ def _find_ended(
             old_terms=before["terms"],
             reason=reason,
             since=since,
-            is_lapse=_is_lapse(reason, batch.file),
+            is_lapse=listing.source_id in batch.unconfirmed or _is_lapse(reason, batch.file),
         )
     return _drop_priced_in_file(ended, checked)
 

@@ -78,6 +78,7 @@ class ShopUpdate:
     family: ProductFamily | None = None
     handle: str = ""  # of a Shopify product, if the webhook has all its variants
     awaited: frozenset[str] = frozenset()  # variations of which only the shop's list can tell whether they are on sale
+    unconfirmed: frozenset[str] = frozenset()  # removed variations whose wines the shop may still sell under other IDs
     is_restored: bool = False  # from WooCommerce's bin
     is_public: bool = True  # False for a draft or a hidden product, and for a variation that may be of one
 

@@ -39,6 +39,8 @@ def record_update(
     # Hold back the prices that visitors may not see. In a followed WooCommerce shop, these are all.
     settled = _settle(merchant, update, by_system_id)
     unpriced = doubted_prices.keep_offers(merchant, settled.doubted, by_system_id, now=now)
+    unconfirmed = [price.source_id for price in unpriced]
+    unconfirmed += [_source_id(system_id, by_system_id) for system_id in update.unconfirmed]
 
     # Record the prices, and end the offers of the variants that have gone.
     results = recording.record_prices(
@@ -47,6 +49,7 @@ def record_update(
         removed=update.removed,
         removed_at=update.occurred_at,
         remaining=[_source_id(system_id, by_system_id) for system_id in update.remaining],
+        unconfirmed=unconfirmed,
         is_public=update.is_public,
         has_arrivals=not is_first_import(merchant, new_offers=len(update.prices), now=now),
         attributes=attributes,
@@ -61,6 +64,7 @@ def record_update(
             attributes=attributes,
             now=now,
         )
+    doubted_prices.lapse_changed(merchant, settled, now=now)
 
     # If we follow the shop, wait for it to show the change. sources/product_checks.py asks WooCommerce for that.
     doubted_prices.save_quantities(merchant, settled.doubted, by_system_id)

@@ -21,6 +21,7 @@ If step 6 is refused or keeps failing, `early_readings.py` queues a reading of t
 
 Shopify's webhooks have the prices of visitors, so these count at once, and we only read its list early if that lags.
 A WooCommerce shop that we cannot ask has no waits: `shown_price_rules.py` decides what its webhooks' prices mean.
+If it cannot tell, `doubted_prices.lapse_changed` hides the old price.
 
 Each product is in one of these states:
 

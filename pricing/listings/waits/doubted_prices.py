@@ -16,11 +16,13 @@ from pricing.listings import removal, state
 from pricing.listings.waits import list_waits, shown_price_rules
 from pricing.listings.waits.appearances import Appearance
 from pricing.listings.waits.early_readings import can_ask_for_products
+from pricing.listings.waits.shown_prices import SettledPrices
 from pricing.models import AnyOffer, Listing, ListWait, Merchant
 from pricing.names.listed import ListedPrice, PricePair
 from pricing.price_rules import WineTerms
 
 UNCONFIRMED_REASON = "changed by a webhook, but the shop does not answer"
+CHANGED_REASON = "changed to a price that may lack the VAT"
 
 
 def keep_offers(
@@ -52,6 +54,47 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
         if list_waits.is_late(price, listings):
             miscounted = miscounted.filter(quantity__gt=price.quantity or 0)
         miscounted.update(quantity=price.quantity, counted_at=price.occurred_at)
+
+
+def lapse_changed(merchant: Merchant, settled: SettledPrices, *, now: datetime) -> None:
+    """Lets the offers lapse whose price a doubted one has replaced, if we cannot ask the shop. Call it after recording.
+
+    Otherwise the old price would stay until a webhook or an export has one that we believe.
+    """
+    if settled.is_shop_asked or not settled.doubted:
+        return
+    doubted = {price.source_id: price for price in settled.doubted}
+    offered = Listing.objects.filter(merchant=merchant, source_id__any_of=list(doubted), price__isnull=False)
+    changed = [doubted[each.source_id] for each in offered if _is_replaced(each, doubted[each.source_id])]
+    if changed:
+        removal.remove_from_file(
+            merchant=merchant,
+            source_ids=[price.source_id for price in changed],
+            withdrawal_reason=CHANGED_REASON,
+            at=min(max(price.occurred_at for price in changed), now),
+            attributes={},
+            now=now,
+            is_lapse=True,
+        )
+
+
+def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
+    """Returns whether a newer entered price cannot be the one that the listing's price came from."""
+    assert listing.price is not None
+    assert doubted.price is not None
+    if state.is_older(doubted, listing):
+        return False
+    if listing.entered_price is not None:
+        return doubted.price != listing.entered_price
+    return not shown_price_rules.is_same_or_taxed(doubted.price, listing.shown_price or listing.price)
+
+
+def keep_displayed_vat(merchant: Merchant) -> None:
+    """Saves the VAT that waiting webhooks have displayed for new products, so that no later price lacks it."""
+    new = Listing.objects.filter(merchant=merchant, price=None, shown_price=None)
+    for wait in ListWait.objects.filter(merchant=merchant, displayed_price__gt=F("entered_price")):
+        listing = new.filter(system_id=wait.system_id)
+        listing.update(entered_price=wait.entered_price, shown_price=wait.displayed_price, is_pair_assumed=True)
 
 
 @transaction.atomic(savepoint=False)

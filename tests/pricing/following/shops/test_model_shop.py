@@ -3,15 +3,18 @@
 import copy
 import random
 import re
+from contextlib import contextmanager
 from decimal import Decimal
 from functools import partial
 from typing import NamedTuple
 
 import pytest
 from django.core import mail
+from django.utils import timezone
 
 from jobs.testing import published
 from pricing.events import PRICE_CHANGED
+from pricing.following.sources import services
 from pricing.models import AnyOffer, Arrival, CatalogueSettings, Listing, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import Variant, simple, with_sizes
@@ -25,6 +28,7 @@ STEPS = 30
 DISCOUNTS = (10, 15, 20, 30)  # 10% off a price with 20% VAT looks like 8% VAT, and 20% off like a price without 25%
 FOREIGN_VAT = (0, 19, 25)
 OUTAGE_STATUSES = (403, 429, 502)
+WITHOUT_GAP = ("make_simple", "remove_variation")  # actions in which a wine that stays on sale never sells out
 
 
 class SetUp(NamedTuple):
@@ -38,6 +42,10 @@ class SetUp(NamedTuple):
     has_admin_abroad: bool = False
     has_own_prices: bool = False  # for accounts, and for visitors, whose discount cron does not see
     ignores_include: bool = False
+
+    @property
+    def has_true_webhooks(self):
+        return not (self.has_plugin or self.has_admin_abroad or self.has_own_prices)
 
 
 SET_UPS = {
@@ -92,6 +100,8 @@ class RandomMerchant:
         if self.is_followed and self.shop.system == "woocommerce":
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
             actions += [self.remove_variation, self.make_simple] if product.has_sizes else []
+        if self.set_up.has_true_webhooks and self.is_followed and self.shop.system == "woocommerce":
+            actions += [self.reprice_while_paused, self.add_before_pause]
         if self.is_followed and self.set_up.has_plugin:
             actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
         if self.set_up.has_own_prices:
@@ -101,7 +111,8 @@ class RandomMerchant:
 
         ways = [self.promptly]
         silent = (self.export, self.check, self.change_unreported, self.change_copy, self.change_visitors_prices)
-        has_webhooks = action not in (*silent, self.change_rule, self.change_rule_unseen)
+        with_own_way = (self.reprice_while_paused, self.add_before_pause)
+        has_webhooks = action not in (*silent, *with_own_way, self.change_rule, self.change_rule_unseen)
         if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
             ways += [
                 self.promptly,
@@ -211,6 +222,40 @@ class RandomMerchant:
     def reprice(self, product, variant):
         variant.regular, variant.sale = Decimal(self.random.randint(2000, 4500)) / 100, None
         self.shop.report_variant(product, variant)
+
+    def reprice_while_paused(self, product, variant):
+        with self._paused_in_outage():
+            self.reprice(product, variant)
+
+    def add_before_pause(self, product, _):
+        """Only the first webhook displays the VAT."""
+
+        def add():
+            self.shop.has_location = True
+            self.rename(self._add_like(product), None)
+
+        with self._paused_in_outage(after=add):
+            self.shop.has_location = not self.set_up.geolocates
+            new = self.shop.products[-1]
+            self.shop.report_variant(new, new.variants[0])
+
+    @contextmanager
+    def _paused_in_outage(self, after=lambda: None):
+        """The shop refuses us, so its operator pauses it. An offer may then be missing, but is never too cheap."""
+        shop = self.shop
+        with shop.outage(Answer(status=403)):
+            after()
+            shop.settle()
+            services.pause(source=shop.source, now=timezone.now())
+            shop.pass_minutes(5)
+            yield
+            shop.settle()
+        if not self.is_unreported:
+            true_prices = shop.best_prices()
+            assert not {wine: price for wine, price in shop.offers().items() if price < true_prices[wine]}
+        services.resume(source=shop.source)
+        shop.pass_minutes(15)
+        self.check()
 
     def toggle_draft(self, product, _):
         product.status = "draft" if product.status == "publish" else "publish"
@@ -345,6 +390,7 @@ def open_shop(site, set_up, seed):
     CatalogueSettings.objects.update_or_create(merchant=shop.merchant, defaults={"smallest_share": 1})
     for wine in Wine.objects.all():
         cast.alert(shop.offers()[bottle_of(wine)] - 1, wine=wine)
+        cast.alert(None, kind="back", owner="carol", wine=wine)
         if wine.size_ml == 750:
             watch_vintages(wine)
     shop.settle()
@@ -388,7 +434,11 @@ def run_shop(site, set_up, seed):
     for _ in range(STEPS):
         announced_before, mail.outbox = len(announced_prices()), []
         shop.pass_minutes(15)
+        had_every_wine = shop.offers().keys() >= shop.best_prices().keys() and not merchant.is_unreported
+        on_sale = set(shop.best_prices())
         steps.append(merchant.act())
+        if steps[-1].startswith(WITHOUT_GAP) and had_every_wine and on_sale >= shop.best_prices().keys():
+            assert not [email.subject for email in mail.outbox if "back in stock" in email.subject], steps
         possible |= merchant.possible_prices()
         assert set(announced_prices()[announced_before:]) <= possible, steps
         true_prices = possible

@@ -1,11 +1,14 @@
 """A product's webhook ends the offers of its removed variations, although only the list has named them."""
 
+from dataclasses import replace
 from decimal import Decimal
 
 import pytest
+from django.core import mail
 
 from pricing.following.sources import services
-from pricing.models import Merchant, VariableProduct
+from pricing.models import CatalogueSettings, Merchant, VariableProduct, Wine
+from tests.helpers import cast
 from tests.helpers.model_shops.products import BOTTLE, HALF, Variant, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
@@ -16,6 +19,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 def shop(site):
     shop = WooCommerceShop(site, [with_sizes(20, 1, 63, 141), simple(90, 9, 50)])
     shop.follow()
+    CatalogueSettings.objects.update(smallest_share=1)
     return shop
 
 
@@ -53,6 +57,45 @@ def save_product(shop, change):
 )
 def test_the_first_change_of_a_product_removes_a_variation(shop, change):
     save_product(shop, change)
+
+
+def watch_stock(shop):
+    """Gives each wine an alert for its return."""
+    for wine in Wine.objects.all():
+        cast.alert(None, kind="back", wine=wine)
+    shop.settle()
+
+
+@pytest.mark.parametrize("change", [make_simple, add_the_bottle_again])
+def test_a_bottle_that_only_has_a_new_id_is_not_back_in_stock(shop, change):
+    watch_stock(shop)
+    save_product(shop, change)
+    assert mail.outbox == []
+
+
+def test_a_removed_variation_is_back_in_stock_after_two_lists_without_it(shop):
+    watch_stock(shop)
+    magnum = shop.products[0].variants[-1]
+    save_product(shop, remove_the_last)
+    shop.pass_minutes(15)
+    shop.check()
+    shop.check()
+
+    shop.products[0].variants.append(replace(magnum, id=23))
+    shop.report_variant(shop.products[0], shop.products[0].variants[-1])
+    save_product(shop, lambda *_: None)
+    [email] = mail.outbox
+    assert "$141.00 at Harbour Wines, back in stock" in email.subject
+
+
+def test_a_product_that_has_become_simple_and_sold_out_is_back_in_stock_later(shop):
+    watch_stock(shop)
+    product = shop.products[0]
+    product.variants = [Variant(product.id, Decimal(72), 0)]
+    save_product(shop, lambda *_: None)
+    save_product(shop, make_simple)
+    [email] = mail.outbox
+    assert "$72.00 at Harbour Wines, back in stock" in email.subject
 
 
 def test_a_variation_that_only_a_later_list_has_brought_is_removed_too(shop):

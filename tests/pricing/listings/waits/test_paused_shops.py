@@ -1,0 +1,107 @@
+"""A shop that was paused because it refuses us has no offer at a price that we know to be outdated, or to lack VAT."""
+
+from decimal import Decimal
+
+import pytest
+from django.utils import timezone
+
+from pricing.following.sources import services
+from pricing.models import AnyOffer, CatalogueSettings
+from tests.helpers.model_shops.products import ShopWine, simple
+from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.pictures.shop import Answer
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+BOTTLE, NEW = ShopWine(1), ShopWine(5)
+
+
+def open_refusing_shop(site, *others, tax_factor="1"):
+    """Returns a shop that we know only from its list. Its first product was entered at $40."""
+    shop = WooCommerceShop(site, [simple(11, 1, 40), simple(12, 2, 50), *others], tax_factor=tax_factor)
+    shop.follow()
+    CatalogueSettings.objects.update(smallest_share=1)
+    site.in_front = lambda _: Answer(status=403)
+    return shop
+
+
+def pause(shop):
+    """From now on, webhooks display no VAT either."""
+    shop.settle()
+    services.pause(source=shop.source, now=timezone.now())
+    shop.pass_minutes(5)
+    shop.has_location = False
+
+
+def send_webhook(shop, product):
+    shop.report_product(product)
+    shop.settle()
+
+
+def send_export(shop, _):
+    shop.send_export()
+
+
+@pytest.mark.parametrize("report", [send_webhook, send_export])
+@pytest.mark.parametrize(
+    ("tax_factor", "entered", "offer"),
+    [("1", 50, None), ("1", 35, None), ("1", 40, 40), ("1.2", 45, None), ("1.2", 40, 48)],
+)
+def test_an_offer_lapses_if_its_price_has_changed_to_one_that_we_cannot_tell(site, report, tax_factor, entered, offer):
+    shop = open_refusing_shop(site, tax_factor=tax_factor)
+    pause(shop)
+    shop.products[0].variants[0].regular = Decimal(entered)
+    report(shop, shop.products[0])
+    assert shop.offers().get(BOTTLE) == offer
+    assert not AnyOffer.objects.filter(lapsed_at=None).exclude(withdrawn_at=None).exists()
+
+
+@pytest.mark.parametrize("way", ["resumed", "with VAT"])
+def test_the_lapsed_offer_returns_with_a_price_that_we_believe(site, way):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    pause(shop)
+    shop.products[0].variants[0].regular = Decimal(45)
+    send_webhook(shop, shop.products[0])
+    assert BOTTLE not in shop.offers()
+
+    if way == "resumed":
+        site.in_front = site.answer
+        services.resume(source=shop.source)
+    else:
+        shop.has_location = True
+        shop.report_product(shop.products[0])
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 54
+
+
+def test_another_product_of_the_wine_keeps_its_offer(site):
+    shop = open_refusing_shop(site, dearer := simple(13, 1, 60))
+    pause(shop)
+    dearer.variants[0].regular = Decimal(70)
+    send_webhook(shop, dearer)
+    assert shop.offers()[BOTTLE] == 40
+
+
+def test_a_late_webhook_ends_no_offer(site):
+    shop = open_refusing_shop(site)
+    with shop.late_webhooks():
+        shop.products[0].variants[0].regular = Decimal(50)
+        shop.report_product(shop.products[0])
+        shop.products[0].variants[0].regular = Decimal(30)
+        site.in_front = site.answer
+        shop.check()
+        pause(shop)
+    assert shop.offers()[BOTTLE] == 30
+
+
+@pytest.mark.parametrize("report", [send_webhook, send_export])
+@pytest.mark.parametrize(("entered", "offer"), [(40, 48), (35, None)])
+def test_a_product_from_the_outage_is_not_published_without_the_vat_that_it_displayed(site, report, entered, offer):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    shop.products.append(new := simple(15, 5, 40))
+    shop.report_creation(new)
+    pause(shop)
+    assert NEW not in shop.offers()
+
+    new.variants[0].regular = Decimal(entered)
+    report(shop, new)
+    assert shop.offers().get(NEW) == offer
