@@ -228,11 +228,14 @@ class RandomMerchant:
             self.reprice(product, variant)
 
     def add_before_pause(self, product, _):
-        """Only the first webhook displays the VAT."""
+        """Only the webhooks from before the pause display the VAT."""
 
         def add():
             self.shop.has_location = True
-            self.rename(self._add_like(product), None)
+            self.last_year += 1
+            new = self._add_like(product)
+            new.year = self.last_year
+            self.shop.report_creation(new)
 
         with self._paused_in_outage(after=add):
             self.shop.has_location = not self.set_up.geolocates
