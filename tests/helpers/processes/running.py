@@ -28,9 +28,9 @@ def database_url() -> str:
     return f"postgres://{who}{host}{f':{port}' if port else ''}/{params['dbname']}"
 
 
-def children(process: StartedProcess) -> list[int]:
+def children(process: StartedProcess, *, recursive: bool = False) -> list[int]:
     try:
-        return [child.pid for child in psutil.Process(process.pid).children()]
+        return [child.pid for child in psutil.Process(process.pid).children(recursive=recursive)]
     except psutil.NoSuchProcess:  # it has just ended
         return []
 
@@ -71,14 +71,15 @@ class Processes:
         return (self.folder / f"{self.running.index(process)}.log").read_text()
 
     def end(self) -> None:
-        """Kills the processes and their children, and waits for them: an orphan would work in the next test."""
-        pids = [pid for process in self.running if process.poll() is None for pid in (process.pid, *children(process))]
+        """Kills the processes and their descendants, and waits for them: an orphan would work in the next test."""
+        alive = [process for process in self.running if process.poll() is None]
+        pids = [pid for process in alive for pid in (process.pid, *children(process, recursive=True))]
         for pid in pids:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         for process in self.running:
             process.wait()
-        wait_until(lambda: not any(map(is_running, pids)), what="the processes and their children end")
+        wait_until(lambda: not any(map(is_running, pids)), what="the processes and their descendants end")
 
 
 @pytest.fixture
