@@ -23,7 +23,7 @@ def test_the_page_proposes_the_column_as_the_size_and_an_unknown_word_gets_no_of
     assert sorted(AnyOffer.objects.values_list("wine__size_ml", "price_usd")) == [(750, 60), (1500, 130)]
 
 
-@pytest.mark.parametrize(("name", "other"), [("Gamme", "Tradition"), ("Type", "Brut")])
+@pytest.mark.parametrize(("name", "other"), [("Gamme", "Tradition"), ("Type", "Brut"), ("Type", "")])
 def test_one_word_such_as_balthazar_does_not_make_the_size_our_proposal(client, name, other):
     shop = Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
     rows = (f"Falk Riesling,2019,{other},12.00", "Hollin Barolo,2019,Balthazar,60.00")

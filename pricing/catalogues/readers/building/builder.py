@@ -28,7 +28,7 @@ from pricing.catalogues.readers.cells.availability import (
 from pricing.catalogues.readers.cells.bottles import BottleCells, BottleColumns, ColumnSample
 from pricing.catalogues.readers.cells.packs import try_find_packing
 from pricing.catalogues.readers.cells.price_units import UNCLEAR, PriceUnit, read_unit_cell
-from pricing.catalogues.readers.cells.prices import is_no_price
+from pricing.catalogues.readers.cells.prices import estimate_amount, is_no_price
 from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, has_expired, join_dates
 from pricing.catalogues.readers.cells.sizes import add_unit, are_units
 from pricing.catalogues.readers.cells.tax import override, read_tax_cell, to_fields
@@ -242,7 +242,7 @@ class RowBuilder:
 
     def _check_case(self, row: RawRow, cells: list[str], name: str, unit: PriceUnit) -> RawRow:
         """Returns the row, marked as unclear if its price may be for one bottle or for its case."""
-        if self.is_below_cases and self._has_other_case_price(row, cells):
+        if self.is_below_cases and self._differs_from_case_price(cells):
             return row._replace(unclear=labels.HEADING_NAMES_CASES)
         if self.is_below_cases and self._has_only_pack(cells):
             return self._check_below_cases(row, cells, name)
@@ -270,10 +270,12 @@ class RowBuilder:
         is_in_case = cells[self.pack_place] not in ("", "1")
         return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
 
-    def _has_other_case_price(self, row: RawRow, cells: list[str]) -> bool:
-        """Returns whether a row without a unit has a case's price beside the one that we use."""
-        case_price = cells[self.case_place]
-        return not is_no_price(case_price) and case_price != row.price and not cells[self.unit_place]
+    def _differs_from_case_price(self, cells: list[str]) -> bool:
+        """Returns whether a row without a unit has a price that the sheet's column for case prices does not repeat."""
+        if self.case_place == EMPTY or cells[self.unit_place]:
+            return False
+        price = estimate_amount(cells[self.price.place])
+        return bool(price) and price != estimate_amount(cells[self.case_place])
 
     def _has_only_pack(self, cells: list[str]) -> bool:
         """Returns whether a row has a pack, but no unit. “Cases of 12” above it may only say what it comes in."""

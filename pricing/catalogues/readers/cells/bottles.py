@@ -18,7 +18,7 @@ from pricing.catalogues.readers.cells.packs import (
 )
 from pricing.catalogues.readers.cells.price_units import PER_ITEM, UNCLEAR, PriceUnit, read_unit_cell
 from pricing.catalogues.readers.cells.sizes import SizeCells, complete_title
-from pricing.names.bottle_sizes import COUNT_MISSING, UNIT_MISSING
+from pricing.names.bottle_sizes import BOTTLE_ML, COUNT_MISSING, UNIT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES
 from pricing.names.stated_terms import split_terms
 from pricing.tables.columns import Column
@@ -110,9 +110,16 @@ def _choose_size(in_cells: Sequence[Bottles], section_size: str) -> Bottles:
     first = with_size[0]
     if len({_read_volume(each) for each in with_size} - {None}) > 1:
         return first._replace(unclear=DIFFERENT_SIZES)
+    if section_size and _is_just_bottle(first) and _read_volume(Bottles(section_size)) != BOTTLE_ML:
+        return first._replace(unclear=DIFFERENT_SIZES)
     if first.unclear == UNREADABLE_COUNT:  # the price may be for one bottle
         return first._replace(unclear="")
     return first
+
+
+def _is_just_bottle(bottles: Bottles) -> bool:
+    """Returns whether a cell has only a word such as “Bottle”, which may mean one of the halves in its heading."""
+    return bottles.size.isalpha() and _read_volume(bottles) == BOTTLE_ML
 
 
 def _add_count(bottles: Bottles, in_cell: Bottles) -> Bottles:

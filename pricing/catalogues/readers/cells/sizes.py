@@ -198,5 +198,5 @@ def _find_number_without_usual_unit(cell: str) -> str:
 def spell_out(text: str) -> str:
     """Writes out the short words for sizes that only a cell may have, and no name: “Mag” and “Blle”."""
     text = _SHORT_MAGNUM.sub("magnum", text)
-    has_number = any(map(str.isnumeric, text))  # “1/2 Blle” would be split into a count and “2 bottle”
+    has_number = any(map(str.isnumeric, text))  # beside one, as in “1/2 Blle”, it may be no whole bottle
     return text if has_number else _SHORT_BOTTLE.sub("bottle", text)

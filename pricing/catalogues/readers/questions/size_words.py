@@ -14,6 +14,7 @@ from pricing.tables.headers import read_name
 from pricing.tables.kinds import SIZE, is_amount
 
 MAX_WORDS = 12  # a column with more different texts has notes
+COMMON_ML = (375, BOTTLE_ML, 1_500)
 
 
 def find_size_words(column: Column, cells: Sequence[str], layout: Layout) -> list[str]:
@@ -36,8 +37,8 @@ def find_size_words(column: Column, cells: Sequence[str], layout: Layout) -> lis
 
 
 def are_mostly_sizes(cells: Sequence[str]) -> bool:
-    """Returns whether most cells are words for sizes. A single “Balthazar” may be the name of a range."""
-    sizes = {word for word in set(cells) if _read_volume(word)}
+    """Returns whether most cells name a common size. “Balthazar” or “Impérial” may be the name of a range."""
+    sizes = {word for word in set(cells) if _read_volume(word) in COMMON_ML}
     return sum(cell in sizes for cell in cells) > len(cells) / 2
 
 

@@ -205,9 +205,9 @@ BOTH_PRICES = "Wine;Price;Case price | Cases of 6;; | Barolo 2019;"
 
 @cases(
     case("two prices", BOTH_PRICES + "13;78", "waits: heading"),
-    case("the same price twice", BOTH_PRICES + "78;78", "78 for 6 x 750 ml"),
+    case("the same price twice", BOTH_PRICES + "78;78.00", "78 for 6 x 750 ml"),
     case("only the case's", BOTH_PRICES + ";78", "78 for 6 x 750 ml"),
-    case("only the plain one", BOTH_PRICES + "78;", "78 for 6 x 750 ml"),
+    case("only the plain one", BOTH_PRICES + "13;", "waits: heading"),
     case("no heading", "Wine;Price;Case price | Barolo 2019;13;78", "13 for 750 ml"),
     case(
         "the row has its own unit",

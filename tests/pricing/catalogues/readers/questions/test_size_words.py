@@ -59,8 +59,31 @@ def test_the_question_names_the_sizes_and_gives_no_advice_to_add_them_to_the_nam
         *("70 for 750 ml", "70 for 1500 ml", "70 for 375 ml", "waits: size", "waits: size"),
         chosen_columns=choose(type="size"),
     ),
+    case(
+        "a part of a bottle",
+        with_columns("Type: Blle; 1/2 Blle; ¼ Blle"),
+        *("70 for 750 ml", "waits: size", "waits: size"),
+        chosen_columns=choose(type="size"),
+    ),
 )
 def test_after_the_answer_a_word_that_we_cannot_read_gets_no_offer(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+def below(heading, size):
+    return f"Vin;Format;Prix | {heading};; | Barolo 2019;{size};70"
+
+
+@cases(
+    case("halves", below("Demi-bouteilles", "Blle"), "waits: different sizes"),
+    case("magnums", below("Magnums", "Bouteille"), "waits: different sizes"),
+    case("several sizes", below("Grands formats", "Blle"), "waits: different sizes"),
+    case("the same size", below("75 cl", "Blle"), "70 for 750 ml"),
+    case("no size", below("Bordeaux", "Blle"), "70 for 750 ml"),
+    case("a volume", below("Magnums", "75cl"), "70 for 750 ml"),
+    case("the word for another size", below("Demi-bouteilles", "Magnum"), "70 for 1500 ml"),
+)
+def test_the_word_bottle_does_not_override_the_size_in_a_heading(data, settings, expected):
     assert read_offers(data, **settings) == expected
 
 
