@@ -5,7 +5,7 @@ Call these functions in a transaction. `listings` are the locked ones from befor
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
@@ -64,22 +64,15 @@ def lapse_changed(merchant: Merchant, settled: SettledPrices, *, now: datetime) 
     if settled.is_shop_asked or not settled.doubted:
         return
     doubted = {price.source_id: price for price in settled.doubted}
-    offered = Listing.objects.filter(merchant=merchant, source_id__any_of=list(doubted), price__isnull=False)
-    changed = [doubted[each.source_id] for each in offered if _is_replaced(each, doubted[each.source_id])]
-    if changed:
-        removal.remove_from_file(
-            merchant=merchant,
-            source_ids=[price.source_id for price in changed],
-            withdrawal_reason=CHANGED_REASON,
-            at=min(max(price.occurred_at for price in changed), now),
-            attributes={},
-            now=now,
-            is_lapse=True,
-        )
+    offered = state.locking_rows().filter(merchant=merchant, source_id__any_of=list(doubted), price__isnull=False)
+    changed = [each for each in offered if _is_replaced(each, doubted[each.source_id])]
+    of_others = _find_offers_of_others(merchant, changed)
+    with_own_offer = [each for each in changed if (each.wine_id, each.terms) not in of_others]
+    removal.lapse(merchant, with_own_offer, reason=CHANGED_REASON, now=now)
 
 
 def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
-    """Returns whether a newer entered price cannot be the one that the listing's price came from."""
+    """Returns whether the merchant has changed the price since the listing got its own."""
     assert listing.price is not None
     assert doubted.price is not None
     if state.is_older(doubted, listing):
@@ -89,12 +82,20 @@ def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
     return not shown_price_rules.is_same_or_taxed(doubted.price, listing.shown_price or listing.price)
 
 
-def keep_displayed_vat(merchant: Merchant) -> None:
-    """Saves the VAT that waiting webhooks have displayed for new products, so that no later price lacks it."""
-    new = Listing.objects.filter(merchant=merchant, price=None, shown_price=None)
-    for wait in ListWait.objects.filter(merchant=merchant, displayed_price__gt=F("entered_price")):
-        listing = new.filter(system_id=wait.system_id)
-        listing.update(entered_price=wait.entered_price, shown_price=wait.displayed_price, is_pair_assumed=True)
+def keep_displayed_vat(merchant: Merchant, listings: Iterable[Listing]) -> None:
+    """Gives locked new listings the VAT that their waiting webhooks have displayed, if we no longer ask the shop.
+
+    Their waits are about to end, and a later price without VAT would then be published as entered.
+    """
+    new = {each.system_id: each for each in listings if each.price is None and each.shown_price is None}
+    waiting = list_waits.waiting_pairs(merchant, new.keys())
+    if not waiting or can_ask_for_products(merchant):
+        return
+    for system_id, pair in waiting.items():
+        if pair.entered and pair.shown and pair.shown > pair.entered:
+            listing = new[system_id]
+            listing.entered_price, listing.shown_price, listing.is_pair_assumed = pair.entered, pair.shown, True
+    state.save([new[system_id] for system_id in waiting])
 
 
 @transaction.atomic(savepoint=False)

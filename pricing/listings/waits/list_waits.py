@@ -319,6 +319,12 @@ def select_shops_to_give_up() -> QuerySet[Merchant]:
     return Merchant.objects.filter(~is_read, pk__in=ListWait.objects.values("merchant"))
 
 
+def lock_listings(merchant: Merchant) -> list[Listing]:
+    """Locks and returns the merchant's listings that have waits."""
+    system_ids = ListWait.objects.filter(merchant=merchant).values("system_id")
+    return list(state.locking_rows().filter(merchant=merchant, system_id__in=system_ids))
+
+
 def give_up(merchant: Merchant) -> None:
     """Ends all waits of a merchant, without publishing their prices."""
     ListWait.objects.filter(merchant=merchant).delete()

@@ -24,11 +24,11 @@ def open_refusing_shop(site, *others, tax_factor="1"):
     return shop
 
 
-def pause(shop):
+def pause(shop, *, runs_job=True):
     """From now on, webhooks display no VAT either."""
     shop.settle()
     services.pause(source=shop.source, now=timezone.now())
-    shop.pass_minutes(5)
+    shop.pass_minutes(5, runs_job=runs_job)
     shop.has_location = False
 
 
@@ -81,6 +81,28 @@ def test_another_product_of_the_wine_keeps_its_offer(site):
     assert shop.offers()[BOTTLE] == 40
 
 
+def test_a_dearer_product_does_not_take_over_since_the_true_price_would_then_look_like_a_drop(site):
+    shop = open_refusing_shop(site, simple(13, 1, 60))
+    pause(shop)
+    shop.products[0].variants[0].regular = Decimal(50)
+    send_webhook(shop, shop.products[0])
+    assert BOTTLE not in shop.offers()
+
+
+def test_the_lapsed_offer_sells_out_if_two_later_lists_lack_its_product(site):
+    shop = open_refusing_shop(site)
+    pause(shop)
+    shop.products[0].variants[0].regular = Decimal(50)
+    send_webhook(shop, shop.products.pop(0))
+
+    site.in_front = site.answer
+    services.resume(source=shop.source)
+    shop.settle()
+    shop.check()
+    offer = AnyOffer.objects.exclude(withdrawn_at=None).get()
+    assert offer.lapsed_at < offer.withdrawn_at
+
+
 def test_a_late_webhook_ends_no_offer(site):
     shop = open_refusing_shop(site)
     with shop.late_webhooks():
@@ -95,11 +117,12 @@ def test_a_late_webhook_ends_no_offer(site):
 
 @pytest.mark.parametrize("report", [send_webhook, send_export])
 @pytest.mark.parametrize(("entered", "offer"), [(40, 48), (35, None)])
-def test_a_product_from_the_outage_is_not_published_without_the_vat_that_it_displayed(site, report, entered, offer):
+@pytest.mark.parametrize("runs_job", [True, False])
+def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report, entered, offer, runs_job):
     shop = open_refusing_shop(site, tax_factor="1.2")
     shop.products.append(new := simple(15, 5, 40))
     shop.report_creation(new)
-    pause(shop)
+    pause(shop, runs_job=runs_job)
     assert NEW not in shop.offers()
 
     new.variants[0].regular = Decimal(entered)
