@@ -83,19 +83,22 @@ def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
 
 
 def keep_displayed_vat(merchant: Merchant, listings: Iterable[Listing]) -> None:
-    """Gives locked new listings the VAT that their waiting webhooks have displayed, if we no longer ask the shop.
+    """Gives locked, unpriced listings the VAT that their waiting webhooks displayed, if we no longer ask the shop.
 
-    Their waits are about to end, and a later price without VAT would then be published as entered.
+    Their waits are about to end. Sent again without VAT, such a price would be published as entered if its product is
+    new, or if visitors saw just that amount before.
     """
-    new = {each.system_id: each for each in listings if each.price is None and each.shown_price is None}
-    waiting = list_waits.waiting_pairs(merchant, new.keys())
+    unpriced = {each.system_id: each for each in listings if each.price is None}
+    waiting = list_waits.waiting_pairs(merchant, unpriced.keys())
     if not waiting or can_ask_for_products(merchant):
         return
     for system_id, pair in waiting.items():
-        if pair.entered and pair.shown and pair.shown > pair.entered:
-            listing = new[system_id]
-            listing.entered_price, listing.shown_price, listing.is_pair_assumed = pair.entered, pair.shown, True
-    state.save([new[system_id] for system_id in waiting])
+        listing = unpriced[system_id]
+        has_vat = pair.entered and pair.shown and pair.shown > pair.entered
+        if has_vat and listing.shown_price in (None, pair.entered):
+            listing.entered_price, listing.shown_price = pair.entered, pair.shown
+            listing.is_pair_assumed, listing.discounted_price = True, None
+    state.save([unpriced[system_id] for system_id in waiting])
 
 
 @transaction.atomic(savepoint=False)

@@ -128,3 +128,16 @@ def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report
     new.variants[0].regular = Decimal(entered)
     report(shop, new)
     assert shop.offers().get(NEW) == offer
+
+
+@pytest.mark.parametrize(("entered", "offer"), [(48, Decimal("57.60")), (45, 54)])
+def test_a_rise_in_the_outage_keeps_its_vat_even_if_it_equals_the_old_price_with_vat(site, entered, offer):
+    shop = WooCommerceShop(site, [simple(11, 1, 40)], tax_factor="1.2")
+    shop.follow()
+    send_webhook(shop, shop.products[0])
+    site.in_front = lambda _: Answer(status=403)
+    shop.products[0].variants[0].regular = Decimal(entered)
+    shop.report_product(shop.products[0])
+    pause(shop)
+    send_webhook(shop, shop.products[0])
+    assert shop.offers().get(BOTTLE) == offer
