@@ -85,8 +85,7 @@ def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
 def keep_displayed_vat(merchant: Merchant, listings: Iterable[Listing]) -> None:
     """Gives locked, unpriced listings the VAT that their waiting webhooks displayed, if we no longer ask the shop.
 
-    Their waits are about to end. Sent again without VAT, such a price would be published as entered if its product is
-    new, or if visitors saw just that amount before.
+    Their waits are about to end, and the same price may come again without VAT.
     """
     unpriced = {each.system_id: each for each in listings if each.price is None}
     waiting = list_waits.waiting_pairs(merchant, unpriced.keys())
@@ -95,10 +94,17 @@ def keep_displayed_vat(merchant: Merchant, listings: Iterable[Listing]) -> None:
     for system_id, pair in waiting.items():
         listing = unpriced[system_id]
         has_vat = pair.entered and pair.shown and pair.shown > pair.entered
-        if has_vat and listing.shown_price in (None, pair.entered):
+        if has_vat and _would_pass_without_vat(pair, state.price_pair(listing)):
             listing.entered_price, listing.shown_price = pair.entered, pair.shown
             listing.is_pair_assumed, listing.discounted_price = True, None
     state.save([unpriced[system_id] for system_id in waiting])
+
+
+def _would_pass_without_vat(waiting: PricePair, known: PricePair) -> bool:
+    """Returns whether the product is new, or its entered price has changed to just what visitors saw before."""
+    if known.shown is None:
+        return True
+    return known.entered not in (None, waiting.entered) and waiting.entered == known.shown
 
 
 @transaction.atomic(savepoint=False)

@@ -8,7 +8,7 @@ from django.utils import timezone
 from pricing.following.sources import services
 from pricing.models import AnyOffer, CatalogueSettings
 from tests.helpers.model_shops.products import ShopWine, simple
-from tests.helpers.model_shops.woocommerce import WooCommerceShop
+from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
 from tests.helpers.pictures.shop import Answer
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
@@ -130,14 +130,38 @@ def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report
     assert shop.offers().get(NEW) == offer
 
 
-@pytest.mark.parametrize(("entered", "offer"), [(48, Decimal("57.60")), (45, 54)])
-def test_a_rise_in_the_outage_keeps_its_vat_even_if_it_equals_the_old_price_with_vat(site, entered, offer):
-    shop = WooCommerceShop(site, [simple(11, 1, 40)], tax_factor="1.2")
+def open_known_shop(site, tax_factor):
+    """Returns a shop whose only product has sent a webhook, so that we know its entered price of $40."""
+    shop = WooCommerceShop(site, [simple(11, 1, 40)], tax_factor=tax_factor)
     shop.follow()
     send_webhook(shop, shop.products[0])
     site.in_front = lambda _: Answer(status=403)
+    return shop
+
+
+@pytest.mark.parametrize(("entered", "offer"), [(48, Decimal("57.60")), (45, 54)])
+@pytest.mark.parametrize("has_asked", [True, False])
+def test_a_waiting_rise_keeps_its_vat_even_if_it_equals_the_old_price_with_vat(site, entered, offer, has_asked):
+    shop = open_known_shop(site, "1.2")
     shop.products[0].variants[0].regular = Decimal(entered)
     shop.report_product(shop.products[0])
+    if not has_asked:
+        services.pause(source=shop.source, now=timezone.now())
     pause(shop)
     send_webhook(shop, shop.products[0])
     assert shop.offers().get(BOTTLE) == offer
+
+
+def test_an_administrators_vat_does_not_replace_what_the_shop_has_confirmed(site):
+    shop = open_known_shop(site, "1")
+    [product] = shop.products
+    product.variants[0].stock = 0
+    send_webhook(shop, product)
+
+    product.variants[0].stock = 5
+    shop.account = Viewer(Decimal("1.2"))
+    shop.report_product(product)
+    shop.account = None
+    pause(shop)
+    send_webhook(shop, product)
+    assert shop.offers()[BOTTLE] == 40
