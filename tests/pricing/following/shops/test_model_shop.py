@@ -228,12 +228,15 @@ class RandomMerchant:
             self.reprice(product, variant)
 
     def add_before_pause(self, product, _):
-        """Only the webhooks from before the pause display the VAT."""
+        """Adds a simple product, whose VAT only the webhook from before the pause displays.
+
+        A new variation's displayed VAT is not kept, so its price would be published as entered, as the manual says.
+        """
 
         def add():
             self.shop.has_location = True
             self.last_year += 1
-            new = self._add_like(product)
+            new = self._add_like(simple(0, product.cuvee, 0))
             new.year = self.last_year
             self.shop.report_creation(new)
 
