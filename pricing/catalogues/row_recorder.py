@@ -64,7 +64,7 @@ def record_rows(
     current = list_waits.drop_lagging_rows(file, prices)
     is_export = file.has_format(Format.WOOCOMMERCE_TEXT)
     if is_export:
-        doubted_prices.keep_displayed_vat(file.merchant, listings.values())
+        doubted_prices.distrust_replaced_pairs(file.merchant, listings.values())
     settled = shown_prices.settle_rows(file.merchant, current, listings, is_export=is_export)
     rejected = unreadable + _reject_doubted(settled, rows)
 

@@ -37,7 +37,7 @@ def record_update(
     )
 
     # Hold back the prices that visitors may not see. In a followed WooCommerce shop, these are all.
-    doubted_prices.keep_displayed_vat(merchant, by_system_id.values())
+    doubted_prices.distrust_replaced_pairs(merchant, by_system_id.values())
     settled = _settle(merchant, update, by_system_id)
     unpriced = doubted_prices.keep_offers(merchant, settled.doubted, by_system_id, now=now)
     unconfirmed = [price.source_id for price in unpriced]

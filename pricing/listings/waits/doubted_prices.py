@@ -79,32 +79,26 @@ def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
         return False
     if listing.entered_price is not None:
         return doubted.price != listing.entered_price
+    if listing.is_pair_assumed:
+        return True
     return not shown_price_rules.is_same_or_taxed(doubted.price, listing.shown_price or listing.price)
 
 
-def keep_displayed_vat(merchant: Merchant, listings: Iterable[Listing]) -> None:
-    """Gives locked, unpriced listings the VAT that their waiting webhooks displayed, if we no longer ask the shop.
+def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> None:
+    """Marks locked listings whose waiting webhooks have displayed VAT on a new price, if we no longer ask the shop.
 
-    Their waits are about to end, and the same price may come again without VAT.
+    Their waits are about to end. After that, only the mark keeps a later price from being published without VAT.
     """
-    unpriced = {each.system_id: each for each in listings if each.price is None}
-    waiting = list_waits.waiting_pairs(merchant, unpriced.keys())
+    by_system_id = {each.system_id: each for each in listings}
+    waiting = list_waits.waiting_pairs(merchant, by_system_id.keys())
     if not waiting or can_ask_for_products(merchant):
         return
-    for system_id, pair in waiting.items():
-        listing = unpriced[system_id]
-        has_vat = pair.entered and pair.shown and pair.shown > pair.entered
-        if has_vat and _would_pass_without_vat(pair, state.price_pair(listing)):
-            listing.entered_price, listing.shown_price = pair.entered, pair.shown
-            listing.is_pair_assumed, listing.discounted_price = True, None
-    state.save([unpriced[system_id] for system_id in waiting])
-
-
-def _would_pass_without_vat(waiting: PricePair, known: PricePair) -> bool:
-    """Returns whether the product is new, or its entered price has changed to just what visitors saw before."""
-    if known.shown is None:
-        return True
-    return known.entered not in (None, waiting.entered) and waiting.entered == known.shown
+    for system_id, sent in waiting.items():
+        listing = by_system_id[system_id]
+        has_vat = sent.entered and sent.shown and sent.shown > sent.entered
+        if has_vat and not shown_price_rules.is_own_price_unchanged(sent, state.price_pair(listing)):
+            listing.is_pair_assumed = True
+    state.save([by_system_id[system_id] for system_id in waiting])
 
 
 @transaction.atomic(savepoint=False)

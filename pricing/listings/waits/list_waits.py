@@ -326,9 +326,10 @@ def lock_listings(merchant: Merchant) -> list[Listing]:
 
 
 def give_up(merchant: Merchant) -> None:
-    """Ends all waits of a merchant, without publishing their prices."""
-    ListWait.objects.filter(merchant=merchant).delete()
-    PriceSource.shops.filter(merchant=merchant).update(unanswered_since=None)
+    """Ends all waits of a merchant without publishing their prices, unless we read its list again by now."""
+    count, _ = ListWait.objects.filter(merchant__in=select_shops_to_give_up().filter(pk=merchant.pk)).delete()
+    if count:
+        PriceSource.shops.filter(merchant=merchant).update(unanswered_since=None)
 
 
 def select_shops_to_ask_again() -> QuerySet[Merchant]:

@@ -93,14 +93,18 @@ def settle_without_list(
 
 
 def _settle_entered(entered: Decimal, known: PricePair, shop: ShopEvidence, *, is_export: bool) -> PricePair | None:
+    if known.is_assumed:
+        # It explains only its own price, and only with a rate of VAT: the list may have shown a case's price.
+        is_explained = known.entered == entered and known.shown and is_same_or_taxed(entered, known.shown)
+        return known if is_explained else None
+
     as_entered = PricePair(entered, entered)
     if known.shown is None:
         if shop.adds_tax and is_export:
             return None
         return PricePair(entered)
     if known.entered == entered:
-        is_unexplained = known.is_assumed and not is_same_or_taxed(entered, known.shown)  # such as a case's price
-        return None if is_unexplained else known
+        return known
     if known.entered == known.shown:
         return as_entered
     if known.entered is None:  # we know the product only from a list that we can no longer read
@@ -114,7 +118,7 @@ def _settle_entered(entered: Decimal, known: PricePair, shop: ShopEvidence, *, i
 
 def _add_same_tax(entered: Decimal, known: PricePair) -> PricePair | None:
     """Calculates the shown price with the rate of VAT that the product had at its last price."""
-    if known.entered is None or known.shown is None or known.is_assumed:
+    if known.entered is None or known.shown is None:
         return None
     factor = _find_factor(known.entered, known.shown)
     if factor is None:

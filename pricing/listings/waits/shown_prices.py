@@ -99,7 +99,8 @@ def _add_doubted(settled: SettledPrices, price: ListedPrice, listing: Listing | 
         pair = price.pair or _find_entered(price, known)
         settled.doubted.append(replace(price, price=pair.entered, pair=pair))
     elif price.pair:
-        settled.prices.append(replace(price, pair=known if known.shown else PricePair(price.pair.entered)))
+        pair = known if known.shown else known._replace(entered=price.pair.entered)
+        settled.prices.append(replace(price, pair=pair))
     else:
         settled.prices.append(price)
 

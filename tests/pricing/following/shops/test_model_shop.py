@@ -83,11 +83,13 @@ class RandomMerchant:
         self.set_up, self.is_followed = set_up, set_up.is_followed
         self.is_unreported = False
         self.earlier_discounts = set()  # since we last read the list for certain
+        self.passing_prices = set()  # true only in the middle of the last action
         self.next_id = 100
         self.last_year = 2000
         self.copy = None
 
     def act(self):
+        self.passing_prices.clear()
         if self.set_up.geolocates:
             self.shop.has_location = self.random.random() < 0.3
         product = self.random.choice(self.shop.products)
@@ -101,7 +103,7 @@ class RandomMerchant:
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
             actions += [self.remove_variation, self.make_simple] if product.has_sizes else []
         if self.set_up.has_true_webhooks and self.is_followed and self.shop.system == "woocommerce":
-            actions += [self.reprice_while_paused, self.add_before_pause]
+            actions += [self.reprice_while_paused, self.add_before_pause, self.reprice_around_pause]
         if self.is_followed and self.set_up.has_plugin:
             actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
         if self.set_up.has_own_prices:
@@ -111,7 +113,7 @@ class RandomMerchant:
 
         ways = [self.promptly]
         silent = (self.export, self.check, self.change_unreported, self.change_copy, self.change_visitors_prices)
-        with_own_way = (self.reprice_while_paused, self.add_before_pause)
+        with_own_way = (self.reprice_while_paused, self.add_before_pause, self.reprice_around_pause)
         has_webhooks = action not in (*silent, *with_own_way, self.change_rule, self.change_rule_unseen)
         if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
             ways += [
@@ -234,16 +236,38 @@ class RandomMerchant:
         """
 
         def add():
-            self.shop.has_location = True
-            self.last_year += 1
-            new = self._add_like(simple(0, product.cuvee, 0))
-            new.year = self.last_year
-            self.shop.report_creation(new)
+            self.shop.report_creation(self._add_vintage_with_vat(product))
 
         with self._paused_in_outage(after=add):
             self.shop.has_location = not self.set_up.geolocates
             new = self.shop.products[-1]
             self.shop.report_variant(new, new.variants[0])
+
+    def reprice_around_pause(self, product, _):
+        """Changes a simple product's price before the pause, and then enters what its visitors saw at first."""
+        new = self._add_vintage_with_vat(product)
+        [variant] = new.variants
+        first_shown = variant.regular * Decimal(self.set_up.tax_factor)
+        self.shop.report_creation(new)
+        self.shop.settle()
+        self.passing_prices.update(self.shop.prices_on_sale())
+
+        def change():
+            variant.regular += self.random.choice((-3, 3))
+            self.shop.report_variant(new, variant)
+
+        with self._paused_in_outage(after=change):
+            self.shop.has_location = not self.set_up.geolocates
+            variant.regular = first_shown
+            self.shop.report_variant(new, variant)
+
+    def _add_vintage_with_vat(self, product):
+        """Returns a new simple product. From now on, webhooks display the VAT."""
+        self.shop.has_location = True
+        self.last_year += 1
+        new = self._add_like(simple(0, product.cuvee, 0))
+        new.year = self.last_year
+        return new
 
     @contextmanager
     def _paused_in_outage(self, after=lambda: None):
@@ -445,12 +469,13 @@ def run_shop(site, set_up, seed):
         steps.append(merchant.act())
         if steps[-1].startswith(WITHOUT_GAP) and had_every_wine and on_sale >= shop.best_prices().keys():
             assert not [email.subject for email in mail.outbox if "back in stock" in email.subject], steps
-        possible |= merchant.possible_prices()
+        possible |= merchant.possible_prices() | merchant.passing_prices
         assert set(announced_prices()[announced_before:]) <= possible, steps
         true_prices = possible
         if not merchant.is_unreported:
             assert shop.offers() == shop.best_prices(), steps
-            true_prices = possible = set(shop.prices_on_sale())
+            possible = set(shop.prices_on_sale())
+            true_prices = possible | merchant.passing_prices
         assert set(emailed_prices()) <= {(wine.cuvee, wine.year, price) for wine, price in true_prices}, steps
         assert not AnyOffer.objects.filter(tax="excluded").exists(), steps
         sent += mail.outbox  # an offer may be emailed, and lapse until the next step

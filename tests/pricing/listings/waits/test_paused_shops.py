@@ -6,6 +6,7 @@ import pytest
 from django.utils import timezone
 
 from pricing.following.sources import services
+from pricing.listings.waits import list_waits
 from pricing.models import AnyOffer, CatalogueSettings
 from tests.helpers.model_shops.products import ShopWine, simple
 from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
@@ -116,9 +117,9 @@ def test_a_late_webhook_ends_no_offer(site):
 
 
 @pytest.mark.parametrize("report", [send_webhook, send_export])
-@pytest.mark.parametrize(("entered", "offer"), [(40, 48), (35, None)])
+@pytest.mark.parametrize("entered", [40, 35])
 @pytest.mark.parametrize("runs_job", [True, False])
-def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report, entered, offer, runs_job):
+def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report, entered, runs_job):
     shop = open_refusing_shop(site, tax_factor="1.2")
     shop.products.append(new := simple(15, 5, 40))
     shop.report_creation(new)
@@ -127,6 +128,35 @@ def test_a_product_from_the_outage_is_not_published_without_its_vat(site, report
 
     new.variants[0].regular = Decimal(entered)
     report(shop, new)
+    assert NEW not in shop.offers()
+
+    shop.has_location = True
+    send_webhook(shop, new)
+    assert shop.offers()[NEW] == entered * Decimal("1.2")
+
+
+def test_it_is_not_published_without_its_vat_after_it_has_sold_out_either(site):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    shop.products.append(new := simple(15, 5, 40))
+    shop.report_creation(new)
+    pause(shop)
+    for stock in (0, 5):
+        new.variants[0].stock = stock
+        send_webhook(shop, new)
+    assert NEW not in shop.offers()
+
+
+@pytest.mark.parametrize(("account", "offer"), [(Viewer(Decimal("1.2")), None), (None, 40)])
+def test_a_draft_from_the_outage_does_not_get_the_vat_of_its_administrator(site, account, offer):
+    shop = open_refusing_shop(site)
+    shop.products.append(new := simple(15, 5, 40))
+    new.status = "draft"
+    shop.report_creation(new)
+    new.status, shop.account = "publish", account
+    shop.report_product(new)
+    shop.account = None
+    pause(shop)
+    send_webhook(shop, new)
     assert shop.offers().get(NEW) == offer
 
 
@@ -139,17 +169,50 @@ def open_known_shop(site, tax_factor):
     return shop
 
 
-@pytest.mark.parametrize(("entered", "offer"), [(48, Decimal("57.60")), (45, 54)])
-@pytest.mark.parametrize("has_asked", [True, False])
-def test_a_waiting_rise_keeps_its_vat_even_if_it_equals_the_old_price_with_vat(site, entered, offer, has_asked):
-    shop = open_known_shop(site, "1.2")
+def reprice(shop, entered):
     shop.products[0].variants[0].regular = Decimal(entered)
     shop.report_product(shop.products[0])
+
+
+@pytest.mark.parametrize(
+    ("dropped", "entered", "offer"),
+    [
+        pytest.param(48, 48, None, id="a rise to the old price with VAT"),
+        pytest.param(45, 48, None, id="the same in two steps"),
+        pytest.param(35, 48, None, id="the same after a cut"),
+        pytest.param(45, 40, 48, id="back to the price that the shop has confirmed"),
+        pytest.param(40, 45, 54, id="the dropped webhook has changed nothing"),
+    ],
+)
+@pytest.mark.parametrize("has_asked", [True, False])
+def test_after_a_dropped_change_a_new_price_needs_its_vat_displayed(site, dropped, entered, offer, has_asked):
+    shop = open_known_shop(site, "1.2")
+    reprice(shop, dropped)
     if not has_asked:
         services.pause(source=shop.source, now=timezone.now())
     pause(shop)
-    send_webhook(shop, shop.products[0])
+    reprice(shop, entered)
+    shop.settle()
     assert shop.offers().get(BOTTLE) == offer
+
+
+@pytest.mark.parametrize("dropped", [35, 45])
+def test_that_holds_for_a_product_that_we_know_only_from_the_list(site, dropped):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    reprice(shop, dropped)
+    pause(shop)
+    reprice(shop, 48)
+    shop.settle()
+    assert BOTTLE not in shop.offers()
+
+
+def test_a_shop_that_was_resumed_while_the_job_ran_keeps_its_waits(site):
+    shop = open_known_shop(site, "1")
+    reprice(shop, 60)
+    list_waits.give_up(shop.merchant)
+    site.in_front = site.answer
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 60
 
 
 def test_an_administrators_vat_does_not_replace_what_the_shop_has_confirmed(site):

@@ -39,6 +39,10 @@ def discounted(prices, amount):
         pytest.param(pair(24), pair(30, 25), NET, pair(24, 20), id="or loses it"),
         pytest.param(pair(20), pair(25, 37), NET, None, id="but no other difference"),
         pytest.param(pair(20), assumed(25, 30), NET, None, id="nor one that may be a member's"),
+        pytest.param(pair(25), assumed(25, 30), NET, assumed(25, 30), id="an assumed pair explains its own price"),
+        pytest.param(pair(25), assumed(25, 150), NET, None, id="but not with a case's price"),
+        pytest.param(pair(30), assumed(25, 30), GROSS, None, id="and no other price"),
+        pytest.param(pair(25), assumed(25), GROSS, None, id="a dropped webhook has displayed VAT"),
     ],
 )
 def test_an_entered_price_counts_only_if_we_know_what_visitors_see(sent, known, shop, expected, is_export):
