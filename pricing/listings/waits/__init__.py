@@ -55,4 +55,5 @@ A list lags if it shows what a webhook has replaced, within CACHE_TIME of that w
 leaving the product out. Waits compare the shop's own prices, before a plugin's discount, but also remember a discount
 that an answer has ended. If a waiting price comes with another wine's name, the old offer ends. If it is higher, has
 new details or lacks the offer's discount, that offer lapses once the shop fails to answer (`doubted_prices.py`).
+If it is lower, the offer lapses only when we give up.
 """

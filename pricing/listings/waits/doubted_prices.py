@@ -59,7 +59,8 @@ def save_quantities(merchant: Merchant, doubted: Sequence[ListedPrice], listings
 def lapse_changed(merchant: Merchant, settled: SettledPrices, *, now: datetime) -> None:
     """Lets the offers lapse whose price a doubted one has replaced, if we cannot ask the shop. Call it after recording.
 
-    Otherwise the old price would stay until a webhook or an export has one that we believe.
+    Otherwise the old price would stay until a webhook or an export has one that we believe. An offer that is another
+    product's stays, unless the changed product's pair is assumed.
     """
     if settled.is_shop_asked or not settled.doubted:
         return
@@ -67,8 +68,8 @@ def lapse_changed(merchant: Merchant, settled: SettledPrices, *, now: datetime) 
     offered = state.locking_rows().filter(merchant=merchant, source_id__any_of=list(doubted), price__isnull=False)
     changed = [each for each in offered if _is_replaced(each, doubted[each.source_id])]
     of_others = _find_offers_of_others(merchant, changed)
-    with_own_offer = [each for each in changed if (each.wine_id, each.terms) not in of_others]
-    removal.lapse(merchant, with_own_offer, reason=CHANGED_REASON, now=now)
+    untrusted = [each for each in changed if each.is_pair_assumed or (each.wine_id, each.terms) not in of_others]
+    removal.lapse(merchant, untrusted, reason=CHANGED_REASON, now=now)
 
 
 def _is_replaced(listing: Listing, doubted: ListedPrice) -> bool:
@@ -103,10 +104,10 @@ def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> 
 
 @transaction.atomic(savepoint=False)
 def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
-    """Lets the offers lapse that may be too cheap or for another wine, since the shop has not answered their waits.
+    """Lets the offers lapse that may be false, since the shop has not answered their waits.
 
-    Without `wine_ids`, it looks at all its wines. While we ask the shop, an offer that is another product's stays for
-    CACHE_TIME. It is still true, and until then no answer with the old price could bring it back.
+    Without `wine_ids`, it looks at all its wines. While we ask the shop, an offer outlasts a cut. One that is another
+    product's stays for CACHE_TIME: it is still true, and until then no answer with the old price could bring it back.
     """
     waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
     offered = state.locking_rows().filter(merchant=merchant, price__isnull=False)
@@ -114,8 +115,11 @@ def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | Non
         offered = offered.filter(wine__in=wine_ids)
     listings = list(offered.filter(system_id__in=waits.values("system_id")))
     by_system_id = list_waits.load(merchant, [listing.system_id for listing in listings])
-    unconfirmed = [each for each in listings if _may_be_false(each, by_system_id.get(each.system_id))]
-    of_others = _find_offers_of_others(merchant, unconfirmed) if can_ask_for_products(merchant) else set()
+    is_asked = can_ask_for_products(merchant)
+    unconfirmed = [
+        each for each in listings if _may_be_false(each, by_system_id.get(each.system_id), is_asked=is_asked)
+    ]
+    of_others = _find_offers_of_others(merchant, unconfirmed) if is_asked else set()
 
     def is_spared(listing: Listing) -> bool:
         is_recent = now < by_system_id[listing.system_id].began_at + list_waits.CACHE_TIME
@@ -135,14 +139,14 @@ def _find_offers_of_others(merchant: Merchant, unconfirmed: Sequence[Listing]) -
     return set(others.filter(Exists(offer)).values_list("wine_id", "terms"))
 
 
-def _may_be_false(listing: Listing, wait: ListWait | None) -> bool:
+def _may_be_false(listing: Listing, wait: ListWait | None, *, is_asked: bool) -> bool:
     if wait is None:
         return False
     if listing.discounted_price not in (None, wait.discounted_price):  # its discount may have ended
         return True
     sent = PricePair(wait.entered_price, wait.displayed_price)
     known = state.price_pair(listing)
-    if wait.has_new_details:
+    if wait.has_new_details or not is_asked:
         return not shown_price_rules.is_own_price_unchanged(sent, known)
     return shown_price_rules.is_raised(sent, known)
 

@@ -43,17 +43,26 @@ def is_own_price_unchanged(sent: PricePair, known: PricePair) -> bool:
     if known.shown is None:
         return False
     if known.entered is None:
-        return known.shown in (sent.entered, sent.shown)
+        return known.shown in (sent.shown, _find_highest(sent))
     return known.entered == sent.entered
 
 
 def is_raised(sent: PricePair, known: PricePair) -> bool:
-    """Returns whether a webhook's price is above the one that we know."""
+    """Returns whether a webhook's price may be above the one that we know."""
     if known.shown is None or is_own_price_unchanged(sent, known):
         return False
-    if known.entered is None or known.is_assumed:
-        return max(sent.entered or 0, sent.shown or 0) > known.shown
-    return (sent.entered or 0) > known.entered
+    is_above_shown = _find_highest(sent) > known.shown
+    if known.entered is None:
+        return is_above_shown
+    is_above_entered = (sent.entered or 0) > known.entered
+    if not known.is_assumed:
+        return is_above_entered
+    may_be_own_price = is_same_or_taxed(known.entered, known.shown)  # rather than a member's
+    return is_above_shown or (may_be_own_price and is_above_entered)
+
+
+def _find_highest(pair: PricePair) -> Decimal:
+    return max(pair.entered or Decimal(0), pair.shown or Decimal(0))
 
 
 def pair_answer(waiting: PricePair, listed: PricePair, known: PricePair) -> PricePair:

@@ -70,11 +70,14 @@ def settle_without_list(
 
     settled = SettledPrices([], [])
     for price in prices:
+        listing = listings.get(price.source_id)
         if price.pair is None:
-            settled.prices.append(price)
+            if listing and listing.is_pair_assumed and listing.price is None:
+                _add_doubted(settled, price, listing)  # such as a variation's stored price, which may lack the VAT
+            else:
+                settled.prices.append(price)
             continue
 
-        listing = listings.get(price.source_id)
         known = _find_known_pair(price, listing)
         evidence = _evidence_for(price, known, shop, merchant)
         if pair := shown_price_rules.settle_without_list(price.pair, known, evidence, is_export=is_export):

@@ -271,18 +271,17 @@ class RandomMerchant:
 
     @contextmanager
     def _paused_in_outage(self, after=lambda: None):
-        """The shop refuses us, so its operator pauses it. An offer may then be missing, but is never too cheap."""
+        """The shop refuses us, so its operator pauses it. An offer may then be missing, but is never false."""
         shop = self.shop
         with shop.outage(Answer(status=403)):
             after()
             shop.settle()
             services.pause(source=shop.source, now=timezone.now())
             shop.pass_minutes(5)
+            assert self.is_unreported or shop.offers().items() <= shop.best_prices().items()
             yield
             shop.settle()
-        if not self.is_unreported:
-            true_prices = shop.best_prices()
-            assert not {wine: price for wine, price in shop.offers().items() if price < true_prices[wine]}
+        assert self.is_unreported or shop.offers().items() <= shop.best_prices().items()
         services.resume(source=shop.source)
         shop.pass_minutes(15)
         self.check()

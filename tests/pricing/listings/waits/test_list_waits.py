@@ -58,10 +58,10 @@ def test_a_wait_ends_without_its_price_when_its_shop_is_paused_and_the_next_webh
     shop.report_product(simple(13, 3, 30))
     services.pause(source=shop.source, now=timezone.now())
     shop.pass_minutes(0)
-    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: 30}, 0)
+    assert (shop.offers(), ListWait.objects.count()) == ({}, 0)
 
     shop.report_product(simple(13, 3, 30))
-    assert shop.offers() == {BOTTLE: 30, ShopWine(3): 30}
+    assert shop.offers() == {ShopWine(3): 30}
 
 
 @pytest.mark.expensive

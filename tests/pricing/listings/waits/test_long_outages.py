@@ -187,7 +187,7 @@ def test_after_three_days_without_a_list_the_waiting_price_is_dropped_and_we_sto
         reprice(shop, 35)
         PriceSource.objects.update(succeeded_at=F("succeeded_at") - settings.SOURCE_ALARM_AFTER)
         assert sum(count_requests(shop, 10)) == 0
-    assert (shop.offers()[BOTTLE], ListWait.objects.count()) == (40, 0)
+    assert (shop.offers().get(BOTTLE), ListWait.objects.count()) == (None, 0)
 
 
 def find_warnings():

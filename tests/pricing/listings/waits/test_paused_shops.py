@@ -8,7 +8,7 @@ from django.utils import timezone
 from pricing.following.sources import services
 from pricing.listings.waits import list_waits
 from pricing.models import AnyOffer, CatalogueSettings
-from tests.helpers.model_shops.products import ShopWine, simple
+from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
 from tests.helpers.pictures.shop import Answer
 
@@ -206,6 +206,70 @@ def test_that_holds_for_a_product_that_we_know_only_from_the_list(site, dropped)
     assert BOTTLE not in shop.offers()
 
 
+@pytest.mark.parametrize(("dropped", "offer"), [(35, None), (40, 48), (45, None)])
+def test_an_offer_lapses_with_a_dropped_change_of_its_price(site, dropped, offer):
+    shop = open_known_shop(site, "1.2")
+    reprice(shop, dropped)
+    pause(shop)
+    assert shop.offers().get(BOTTLE) == offer
+
+
+def test_a_rise_to_the_listed_price_with_vat_hides_the_offer_in_an_outage(site):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    reprice(shop, 48)
+    shop.settle()
+    assert BOTTLE not in shop.offers()
+
+
+def test_an_earlier_pause_does_not_mask_a_rise_in_the_next_outage(site):
+    shop = open_known_shop(site, "1.2")
+    reprice(shop, 45)
+    pause(shop)
+    reprice(shop, 40)
+    site.in_front = site.answer
+    services.resume(source=shop.source)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 48
+
+    site.in_front = lambda _: Answer(status=403)
+    reprice(shop, 45)
+    shop.settle()
+    assert BOTTLE not in shop.offers()
+
+
+def test_a_variation_does_not_return_from_a_draft_without_its_vat(site):
+    product = with_sizes(20, 1, 40, 80)
+    shop = WooCommerceShop(site, [product], tax_factor="1.2")
+    shop.follow()
+    shop.report_creation(product)
+    shop.settle()
+    site.in_front = lambda _: Answer(status=403)
+    product.variants[0].regular = Decimal(48)
+    shop.report_variant(product, product.variants[0])
+    pause(shop)
+
+    product.status = "draft"
+    send_webhook(shop, product)
+    shop.report_variant(product, product.variants[0])
+    product.status = "publish"
+    send_webhook(shop, product)
+    assert BOTTLE not in shop.offers()
+
+
+@pytest.mark.parametrize("runs_job", [True, False])
+def test_a_dearer_product_does_not_take_over_at_a_price_from_before_the_outage(site, runs_job):
+    shop = WooCommerceShop(site, [simple(11, 1, 40), cheaper := simple(13, 1, 30)], tax_factor="1.2")
+    shop.follow()
+    send_webhook(shop, shop.products[0])
+    site.in_front = lambda _: Answer(status=403)
+    reprice(shop, 35)
+    pause(shop, runs_job=runs_job)
+    reprice(shop, 47)
+    cheaper.variants[0].stock = 0
+    send_webhook(shop, cheaper)
+    assert BOTTLE not in shop.offers()
+
+
 def test_a_shop_that_was_resumed_while_the_job_ran_keeps_its_waits(site):
     shop = open_known_shop(site, "1")
     reprice(shop, 60)
@@ -215,9 +279,19 @@ def test_a_shop_that_was_resumed_while_the_job_ran_keeps_its_waits(site):
     assert shop.offers()[BOTTLE] == 60
 
 
-def test_an_administrators_vat_does_not_replace_what_the_shop_has_confirmed(site):
-    shop = open_known_shop(site, "1")
-    [product] = shop.products
+@pytest.mark.parametrize(
+    ("listed", "offer"),
+    [
+        pytest.param(38, 40, id="the shop has confirmed a change to this price"),
+        pytest.param(40, None, id="it could be a rise to the listed price with VAT"),
+    ],
+)
+def test_an_administrators_vat_does_not_replace_what_the_shop_has_confirmed(site, listed, offer):
+    shop = WooCommerceShop(site, [product := simple(11, 1, listed)])
+    shop.follow()
+    reprice(shop, 40)
+    shop.settle()
+    site.in_front = lambda _: Answer(status=403)
     product.variants[0].stock = 0
     send_webhook(shop, product)
 
@@ -227,4 +301,4 @@ def test_an_administrators_vat_does_not_replace_what_the_shop_has_confirmed(site
     shop.account = None
     pause(shop)
     send_webhook(shop, product)
-    assert shop.offers()[BOTTLE] == 40
+    assert shop.offers().get(BOTTLE) == offer
