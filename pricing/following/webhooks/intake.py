@@ -27,6 +27,7 @@ from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.webhooks import unused_webhooks, updates
 from pricing.listings.results import ListingResult
+from pricing.listings.waits import doubted_prices
 
 log = structlog.get_logger(__name__)
 
@@ -55,6 +56,7 @@ def read(request: FeedRequest) -> ShopUpdate:
 
 def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
     """Records what was read, or the error as a dead letter, once for each idempotency key."""
+    doubted_prices.lapse_dropped(request.merchant, now=request.received_at)  # the webhook may end their waits
     answers: list[Answer] = []
     with open_request(request, [ObservationBatch(key=key)]) as opened:
         if opened.reservation.new:

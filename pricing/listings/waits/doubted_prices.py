@@ -97,9 +97,15 @@ def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> 
     for system_id, sent in waiting.items():
         listing = by_system_id[system_id]
         has_vat = sent.entered and sent.shown and sent.shown > sent.entered
-        if has_vat and not shown_price_rules.is_own_price_unchanged(sent, state.price_pair(listing)):
+        if has_vat and shown_price_rules.looks_changed(sent, state.price_pair(listing)):
             listing.is_pair_assumed = True
     state.save([by_system_id[system_id] for system_id in waiting])
+
+
+def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
+    """Lets the offers lapse whose waits we are about to give up. It opens a transaction of its own."""
+    if list_waits.select_shops_to_give_up().filter(pk=merchant.pk).exists():
+        lapse_unconfirmed(merchant, now=now)
 
 
 @transaction.atomic(savepoint=False)
@@ -146,9 +152,11 @@ def _may_be_false(listing: Listing, wait: ListWait | None, *, is_asked: bool) ->
         return True
     sent = PricePair(wait.entered_price, wait.displayed_price)
     known = state.price_pair(listing)
-    if wait.has_new_details or not is_asked:
-        return not shown_price_rules.is_own_price_unchanged(sent, known)
-    return shown_price_rules.is_raised(sent, known)
+    if wait.has_new_details and not shown_price_rules.is_own_price_unchanged(sent, known):
+        return True
+    if is_asked:
+        return shown_price_rules.is_raised(sent, known)
+    return shown_price_rules.looks_changed(sent, known)
 
 
 def _find_new_doubts(

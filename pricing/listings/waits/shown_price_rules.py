@@ -43,13 +43,24 @@ def is_own_price_unchanged(sent: PricePair, known: PricePair) -> bool:
     if known.shown is None:
         return False
     if known.entered is None:
-        return known.shown in (sent.shown, _find_highest(sent))
+        return known.shown in (sent.entered, sent.shown)
     return known.entered == sent.entered
+
+
+def looks_changed(sent: PricePair, known: PricePair) -> bool:
+    """Returns whether a webhook speaks against the price that we know. It is for a shop that does not tell us."""
+    if known.shown is None:
+        return True
+    if known.entered is not None:
+        return sent.entered != known.entered
+    if sent.entered and not sent.shown:
+        return not is_same_or_taxed(sent.entered, known.shown)
+    return known.shown not in (sent.shown, _find_highest(sent))
 
 
 def is_raised(sent: PricePair, known: PricePair) -> bool:
     """Returns whether a webhook's price may be above the one that we know."""
-    if known.shown is None or is_own_price_unchanged(sent, known):
+    if known.shown is None or not looks_changed(sent, known):
         return False
     is_above_shown = _find_highest(sent) > known.shown
     if known.entered is None:

@@ -237,15 +237,51 @@ def test_an_earlier_pause_does_not_mask_a_rise_in_the_next_outage(site):
     assert BOTTLE not in shop.offers()
 
 
-def test_a_variation_does_not_return_from_a_draft_without_its_vat(site):
+def test_a_dropped_webhook_that_may_repeat_the_listed_price_without_vat_ends_no_offer(site):
+    shop = open_refusing_shop(site, tax_factor="1.2")
+    shop.has_location = False
+    reprice(shop, 40)
+    pause(shop)
+    assert shop.offers()[BOTTLE] == 48
+
+
+def test_an_administrators_vat_does_not_make_the_answer_of_a_shop_look_cached(site):
+    shop = WooCommerceShop(site, [product := simple(11, 1, 40)])
+    shop.discount = 15
+    shop.follow()
+    shop.discount, shop.account = 0, Viewer(Decimal("1.2"))
+    send_webhook(shop, product)
+    assert shop.offers()[BOTTLE] == 40
+
+
+def reprice_variation_in_outage(site, entered):
+    """Returns a refusing shop whose only product has variations. Its bottle was entered at $40, and shown at $48."""
     product = with_sizes(20, 1, 40, 80)
     shop = WooCommerceShop(site, [product], tax_factor="1.2")
     shop.follow()
     shop.report_creation(product)
     shop.settle()
     site.in_front = lambda _: Answer(status=403)
-    product.variants[0].regular = Decimal(48)
+    product.variants[0].regular = Decimal(entered)
     shop.report_variant(product, product.variants[0])
+    return shop
+
+
+@pytest.mark.parametrize("statuses", [["publish"], ["draft", "publish"]])
+def test_a_products_webhook_right_after_the_pause_does_not_save_a_variations_old_price(site, statuses):
+    shop = reprice_variation_in_outage(site, 35)
+    [product] = shop.products
+    pause(shop, runs_job=False)
+    for status in statuses:
+        product.status = status
+        shop.report_product(product)
+    shop.pass_minutes(5)
+    assert BOTTLE not in shop.offers()
+
+
+def test_a_variation_does_not_return_from_a_draft_without_its_vat(site):
+    shop = reprice_variation_in_outage(site, 48)
+    [product] = shop.products
     pause(shop)
 
     product.status = "draft"

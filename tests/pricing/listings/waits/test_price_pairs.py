@@ -17,7 +17,7 @@ UNKNOWN = ShopEvidence()
         case("a lower one, displayed with more VAT", pair("24.90", 31), pair(25, 30), False, False),
         case("the list's price, entered", pair(30), pair(None, 30), True, False),
         case("the list's price, entered and displayed without VAT", pair(30, 25), pair(None, 30), True, False),
-        case("the list's price, entered and displayed with more VAT", pair(30, 36), pair(None, 30), False, True),
+        case("the list's price, entered and displayed with more VAT", pair(30, 36), pair(None, 30), True, True),
         case("the list's price, displayed without VAT", pair(36, 30), pair(None, 30), True, False),
         case("the list's price, displayed", pair(25, 30), pair(None, 30), True, False),
         case("entered above the list", pair(31), pair(None, 30), False, True),
@@ -36,6 +36,25 @@ UNKNOWN = ShopEvidence()
 )
 def test_a_webhooks_price_is_compared_with_the_known_one_of_its_kind(sent, known, is_unchanged, is_raised):
     assert (rules.is_own_price_unchanged(sent, known), rules.is_raised(sent, known)) == (is_unchanged, is_raised)
+
+
+@pytest.mark.parametrize(
+    ("sent", "known", "expected"),
+    [
+        case("the same entered price", pair(25, 31), pair(25, 30), False),
+        case("a lower one", pair(24), pair(25, 30), True),
+        case("a new product", pair(25, 30), pair(), True),
+        case("the list's price", pair(30), pair(None, 30), False),
+        case("the list's price without VAT", pair(25), pair(None, 30), False),
+        case("another price", pair(29), pair(None, 30), True),
+        case("the list's price, displayed", pair(25, 30), pair(None, 30), False),
+        case("the list's price, displayed without VAT", pair(30, 25), pair(None, 30), False),
+        case("the list's price, displayed with more VAT", pair(30, 36), pair(None, 30), True),
+        case("a cut, displayed with VAT", pair(20, 24), pair(None, 30), True),
+    ],
+)
+def test_a_webhook_that_the_shop_will_not_answer_looks_like_a_change(sent, known, expected):
+    assert rules.looks_changed(sent, known) == expected
 
 
 @pytest.mark.parametrize(
