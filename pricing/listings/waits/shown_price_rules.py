@@ -48,13 +48,11 @@ def is_own_price_unchanged(sent: PricePair, known: PricePair) -> bool:
 
 
 def looks_changed(sent: PricePair, known: PricePair) -> bool:
-    """Returns whether a webhook speaks against the price that we know. It is for a shop that does not tell us."""
+    """Returns whether a webhook may have changed the price that we know, for a shop that does not answer."""
     if known.shown is None:
         return True
     if known.entered is not None:
         return sent.entered != known.entered
-    if sent.entered and not sent.shown:
-        return not is_same_or_taxed(sent.entered, known.shown)
     return known.shown not in (sent.shown, _find_highest(sent))
 
 

@@ -108,7 +108,7 @@ class ModelShop:
             return {}
         headers |= {self.topic_header: topic, self.delivery_header: uuid.uuid4().hex}
         response = shops.send(self.system, document, headers, merchant=self.merchant.pk)
-        assert response.status_code == 202
+        assert response.status_code == 202, response.status_code
         assert "unreadable" not in response.json()
         return response.json()
 

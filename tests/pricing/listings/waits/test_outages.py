@@ -141,7 +141,7 @@ def test_a_products_webhook_does_not_publish_the_waiting_price_of_its_variation_
     shop.account = None
     PriceSource.objects.update(paused_at=timezone.now())
     shop.report_product(wine)
-    assert shop.offers()[BOTTLE] == 40
+    assert BOTTLE not in shop.offers()
 
 
 @pytest.mark.parametrize("change", ["title", "suffix"])

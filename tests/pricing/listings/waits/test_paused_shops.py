@@ -1,8 +1,11 @@
 """A shop that was paused because it refuses us has no offer at a price that we know to be outdated, or to lack VAT."""
 
+from contextlib import closing
+from datetime import timedelta
 from decimal import Decimal
 
 import pytest
+from django.db import connections
 from django.utils import timezone
 
 from pricing.following.sources import services
@@ -237,12 +240,23 @@ def test_an_earlier_pause_does_not_mask_a_rise_in_the_next_outage(site):
     assert BOTTLE not in shop.offers()
 
 
-def test_a_dropped_webhook_that_may_repeat_the_listed_price_without_vat_ends_no_offer(site):
-    shop = open_refusing_shop(site, tax_factor="1.2")
-    shop.has_location = False
-    reprice(shop, 40)
+@pytest.mark.parametrize(("dropped", "offer"), [(32, None), (40, 40)])
+def test_a_dropped_cut_does_not_pass_as_the_listed_price_without_vat(site, dropped, offer):
+    shop = open_refusing_shop(site)
+    reprice(shop, dropped)
     pause(shop)
-    assert shop.offers()[BOTTLE] == 48
+    assert shop.offers().get(BOTTLE) == offer
+
+
+def test_a_webhook_right_after_the_pause_waits_no_longer_for_a_lock_than_any_other(site, settings):
+    settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
+    shop = open_refusing_shop(site)
+    reprice(shop, 35)
+    pause(shop, runs_job=False)
+    with closing(connections.create_connection("default")) as other, other.cursor() as cursor:
+        cursor.execute("BEGIN; SELECT FROM pricing_listing WHERE price = 40 FOR UPDATE")
+        with pytest.raises(AssertionError, match="503"):
+            shop.report_product(shop.products[1])
 
 
 def test_an_administrators_vat_does_not_make_the_answer_of_a_shop_look_cached(site):

@@ -45,7 +45,7 @@ def test_a_webhooks_price_is_compared_with_the_known_one_of_its_kind(sent, known
         case("a lower one", pair(24), pair(25, 30), True),
         case("a new product", pair(25, 30), pair(), True),
         case("the list's price", pair(30), pair(None, 30), False),
-        case("the list's price without VAT", pair(25), pair(None, 30), False),
+        case("the list's price without VAT, or a cut", pair(25), pair(None, 30), True),
         case("another price", pair(29), pair(None, 30), True),
         case("the list's price, displayed", pair(25, 30), pair(None, 30), False),
         case("the list's price, displayed without VAT", pair(30, 25), pair(None, 30), False),
