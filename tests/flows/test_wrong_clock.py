@@ -91,7 +91,7 @@ def ask_doctor() -> tuple[str, str]:
 
 def test_the_alarm_is_sent_once_for_all_jobs_and_status_and_doctor_name_it(site: ShippedSite) -> None:
     site.step()
-    run_ahead(site, 2 * HOUR)
+    run_ahead(site, 2 * HOUR + MINUTE / 2)  # the clock ticks during a step, so whole minutes could be rounded down
     site.run_for(3 * MINUTE, MINUTE)
 
     assert [email.subject for email in site.emails] == ["The site was off for 2 hours", TITLE]
