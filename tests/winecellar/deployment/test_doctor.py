@@ -24,6 +24,7 @@ from tests.helpers.deployment.doctor import Check, assert_names, broken, read_on
 from tests.helpers.deployment.roles import PREFIX, As
 from tests.helpers.mailers import use_email_url
 from tests.helpers.ports import CLOSED_PORT
+from tests.helpers.waiting import wait_until
 from winecellar.config.setups import Setup
 from winecellar.deployment import doctor, serve
 from winecellar.deployment.database_roles import Role, role_name
@@ -174,12 +175,15 @@ def test_the_advice_for_interrupted_reindexing_leaves_the_index_once() -> None:
     def list_indexes() -> list[tuple[str]]:
         return fetch_tuples("SELECT relname FROM pg_class WHERE relname ^@ 'jobs_delivery_timed' ORDER BY 1")
 
+    def interrupt_reindexing() -> list[tuple[str]]:
+        """Leaves a copy of the index, unless it times out before that, as behind autovacuum's lock."""
+        with broken("SET lock_timeout = 20", "RESET lock_timeout"), pytest.raises(OperationalError):
+            sql("REINDEX INDEX CONCURRENTLY jobs_delivery_timed")
+        return list_indexes()
+
     with closing(connection.copy()) as writer, writer.cursor() as cursor:
         cursor.execute("BEGIN; LOCK jobs_delivery IN ROW EXCLUSIVE MODE")
-        for _ in range(2):
-            with broken("SET lock_timeout = 20", "RESET lock_timeout"), pytest.raises(OperationalError):
-                sql("REINDEX INDEX CONCURRENTLY jobs_delivery_timed")
-    assert len(list_indexes()) == 3
+        wait_until(lambda: len(interrupt_reindexing()) == 3, what="the index and two copies of it")
     for finding in list(schema.check_indexes_and_constraints()):
         sql(*re.findall(r"\w+ INDEX CONCURRENTLY \w+", finding.remedy))
     assert list_indexes() == [("jobs_delivery_timed",)]
