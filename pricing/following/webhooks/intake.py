@@ -10,8 +10,6 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 import structlog
-from django.conf import settings
-from django.db import transaction
 
 from jobs.lib import tracing
 from jobs.lib.database import execute, run
@@ -29,7 +27,7 @@ from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.webhooks import unused_webhooks, updates
 from pricing.listings.results import ListingResult
-from pricing.listings.waits import doubted_prices, list_waits
+from pricing.listings.waits import doubted_prices
 
 log = structlog.get_logger(__name__)
 
@@ -58,7 +56,7 @@ def read(request: FeedRequest) -> ShopUpdate:
 
 def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
     """Records what was read, or the error as a dead letter, once for each idempotency key."""
-    _lapse_dropped(request)
+    doubted_prices.lapse_dropped(request.merchant, now=request.received_at)  # the webhook may end their waits
     answers: list[Answer] = []
     with open_request(request, [ObservationBatch(key=key)]) as opened:
         if opened.reservation.new:
@@ -67,15 +65,6 @@ def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) ->
                 run(write.sql, write.parameters)
     [answer] = opened.reservation.all_answers(answers)
     return answer
-
-
-def _lapse_dropped(request: FeedRequest) -> None:
-    """Lets the offers lapse whose waits we are about to give up, since the webhook may end these waits."""
-    if not list_waits.select_shops_to_give_up().filter(pk=request.merchant.pk).exists():
-        return
-    with transaction.atomic():  # it locks other products' listings, so it needs a transaction of its own
-        run("SELECT set_config('lock_timeout', %s, true)", [f"{settings.FEED_LOCK_TIMEOUT.total_seconds()}s"])
-        doubted_prices.lapse_unconfirmed(request.merchant, now=request.received_at)
 
 
 def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: dict[str, str]) -> Answer:

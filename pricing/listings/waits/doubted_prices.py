@@ -102,6 +102,15 @@ def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> 
     state.save([by_system_id[system_id] for system_id in waiting])
 
 
+def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
+    """Lets the offers lapse whose waits we are about to give up. It opens a transaction of its own.
+
+    It sets no lock timeout: the job may be doing the same for seconds, and WooCommerce never repeats a failed webhook.
+    """
+    if list_waits.select_shops_to_give_up().filter(pk=merchant.pk).exists():
+        lapse_unconfirmed(merchant, now=now)
+
+
 @transaction.atomic(savepoint=False)
 def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
     """Lets the offers lapse that may be false, since the shop has not answered their waits.

@@ -1,19 +1,22 @@
 """A shop that was paused because it refuses us has no offer at a price that we know to be outdated, or to lack VAT."""
 
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import timedelta
 from decimal import Decimal
 
 import pytest
-from django.db import connections
+from django.db import connections, transaction
 from django.utils import timezone
 
+from jobs.lib.database import fetch_tuples
 from pricing.following.sources import services
-from pricing.listings.waits import list_waits
+from pricing.listings.waits import doubted_prices, list_waits
 from pricing.models import AnyOffer, CatalogueSettings
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import Viewer, WooCommerceShop
 from tests.helpers.pictures.shop import Answer
+from tests.helpers.waiting import wait_until
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 BOTTLE, NEW = ShopWine(1), ShopWine(5)
@@ -248,15 +251,31 @@ def test_a_dropped_cut_does_not_pass_as_the_listed_price_without_vat(site, dropp
     assert shop.offers().get(BOTTLE) == offer
 
 
-def test_a_webhook_right_after_the_pause_waits_no_longer_for_a_lock_than_any_other(site, settings):
-    settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
+@pytest.mark.parametrize("sold_out", [1, 2], ids=["a product that waits", "another product"])
+def test_a_webhook_is_not_lost_while_the_job_hides_the_dropped_offers(site, settings, sold_out):
+    settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=100)
     shop = open_refusing_shop(site)
     reprice(shop, 35)
     pause(shop, runs_job=False)
-    with closing(connections.create_connection("default")) as other, other.cursor() as cursor:
-        cursor.execute("BEGIN; SELECT FROM pricing_listing WHERE price = 40 FOR UPDATE")
-        with pytest.raises(AssertionError, match="503"):
-            shop.report_product(shop.products[1])
+    product = shop.products[sold_out - 1]
+    product.variants[0].stock = 0
+
+    def send():
+        with closing(connections["default"]):
+            shop.report_product(product)
+
+    with ThreadPoolExecutor() as threads, transaction.atomic():
+        doubted_prices.lapse_unconfirmed(shop.merchant, now=timezone.now())
+        webhook = threads.submit(send)
+        wait_until(lambda: webhook.done() or find_blocked(3 * settings.FEED_LOCK_TIMEOUT))
+    webhook.result()
+    assert ShopWine(sold_out) not in shop.offers()
+
+
+def find_blocked(how_long):
+    """Returns the sessions that this one has blocked for that long."""
+    blocked = "SELECT 1 FROM pg_locks WHERE pg_backend_pid() = ANY(pg_blocking_pids(pid))"
+    return fetch_tuples(f"{blocked} AND waitstart < clock_timestamp() - %s", [how_long])
 
 
 def test_an_administrators_vat_does_not_make_the_answer_of_a_shop_look_cached(site):
