@@ -1,16 +1,19 @@
 """Keeps a webhook's doubted prices from its listings, and lets the offers lapse that these put in doubt.
 
-Call these functions in a transaction. `listings` are the locked ones from before the webhook, by system ID.
+Call these functions in a transaction, unless they say otherwise. `listings` are the locked ones from before the
+webhook, by system ID.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from itertools import chain
 
 from django.db import transaction
-from django.db.models import Exists, F, OuterRef
+from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
 from pricing.listings import removal, state
 from pricing.listings.waits import list_waits, shown_price_rules
@@ -23,6 +26,7 @@ from pricing.price_rules import WineTerms
 
 UNCONFIRMED_REASON = "changed by a webhook, but the shop does not answer"
 CHANGED_REASON = "changed to a price that may lack the VAT"
+WINES_PER_LAPSE = 50  # in one transaction
 
 
 def keep_offers(
@@ -103,7 +107,7 @@ def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> 
 
 
 def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
-    """Lets the offers lapse whose waits we are about to give up. It opens a transaction of its own.
+    """Lets the offers lapse whose waits we are about to give up. Call it in no transaction.
 
     It sets no lock timeout: the job may be doing the same for seconds, and WooCommerce never repeats a failed webhook.
     """
@@ -111,18 +115,39 @@ def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
         lapse_unconfirmed(merchant, now=now)
 
 
-@transaction.atomic(savepoint=False)
 def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
-    """Lets the offers lapse that may be false, since the shop has not answered their waits.
+    """Lets the offers lapse that may be false, since the shop has not answered their waits. Call it in no transaction.
 
-    Without `wine_ids`, it looks at all its wines. While we ask the shop, an offer outlasts a cut. One that is another
-    product's stays for CACHE_TIME: it is still true, and until then no answer with the old price could bring it back.
+    Without `wine_ids`, it looks at all its wines. It commits after every few of them, since other shops' webhooks fail
+    if a wine stays locked for long.
     """
     waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
-    offered = state.locking_rows().filter(merchant=merchant, price__isnull=False)
+    is_waiting = Q(merchant=merchant, price__isnull=False, system_id__in=waits.values("system_id"))
     if wine_ids is not None:
-        offered = offered.filter(wine__in=wine_ids)
-    listings = list(offered.filter(system_id__in=waits.values("system_id")))
+        is_waiting &= Q(wine__in=wine_ids)
+
+    for listing_ids in _batch_by_wine(Listing.objects.filter(is_waiting)):
+        with transaction.atomic(savepoint=False):
+            listings = list(state.locking_rows().filter(is_waiting, pk__in=listing_ids))
+            _lapse_waiting(merchant, listings, now=now)
+
+
+def _batch_by_wine(listings: QuerySet[Listing]) -> Iterator[list[int]]:
+    """Yields the listings' IDs for a few wines at a time."""
+    by_wine = defaultdict(list)
+    for wine_id, listing_id in listings.order_by("wine_id").values_list("wine_id", "pk"):
+        by_wine[wine_id].append(listing_id)
+    groups = list(by_wine.values())
+    for start in range(0, len(groups), WINES_PER_LAPSE):
+        yield list(chain.from_iterable(groups[start : start + WINES_PER_LAPSE]))
+
+
+def _lapse_waiting(merchant: Merchant, listings: Sequence[Listing], *, now: datetime) -> None:
+    """Lets those offers of locked listings lapse that their waits put in doubt.
+
+    While we ask the shop, an offer outlasts a cut. One that is another product's stays for CACHE_TIME: it is still
+    true, and until then no answer with the old price could bring it back.
+    """
     by_system_id = list_waits.load(merchant, [listing.system_id for listing in listings])
     is_asked = can_ask_for_products(merchant)
     unconfirmed = [

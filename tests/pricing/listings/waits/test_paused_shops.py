@@ -278,6 +278,25 @@ def find_blocked(how_long):
     return fetch_tuples(f"{blocked} AND waitstart < clock_timestamp() - %s", [how_long])
 
 
+@pytest.mark.parametrize("cause", ["failed request", "job", "webhook"])
+def test_many_offers_lapse_in_several_transactions_so_that_other_shops_can_write(site, monkeypatch, cause):
+    monkeypatch.setattr(doubted_prices, "WINES_PER_LAPSE", 2)
+    shop = open_refusing_shop(site, simple(13, 3, 60), simple(14, 1, 70), unchanged := simple(15, 5, 80))
+    for product in shop.products[:4]:
+        product.variants[0].regular += 10 if cause == "failed request" else -10
+        shop.report_product(product)
+
+    if cause == "failed request":
+        shop.settle()
+    else:
+        pause(shop, runs_job=cause == "job")
+    if cause == "webhook":
+        shop.report_product(unchanged)
+    assert shop.offers() == {NEW: 80}
+    lapsed = fetch_tuples("SELECT count(*) FROM pricing_offer WHERE lapsed_at IS NOT NULL GROUP BY xmin::text")
+    assert sorted(lapsed) == [(1,), (2,)]
+
+
 def test_an_administrators_vat_does_not_make_the_answer_of_a_shop_look_cached(site):
     shop = WooCommerceShop(site, [product := simple(11, 1, 40)])
     shop.discount = 15
