@@ -53,8 +53,9 @@ def check_products(source_id: int) -> None:
         answer = single_products.read(source, downloader, [wait.system_id for wait in waits])
     except (FetchError, HostBusyError, NoPriceListError, UnreadableFileError) as error:
         log.info("source.products_failed", source=source.pk, reason=str(error))
-        if not _is_short_pause(error):
-            doubted_prices.lapse_unconfirmed(merchant, now=timezone.now())
+        is_short_pause = isinstance(error, HostBusyError) and error.wait <= RETRY_FOR
+        if not is_short_pause:
+            _note_failure(source, merchant)
         _plan_next_request(source, merchant, error, requests=downloader.requests)
         return
 
@@ -69,16 +70,20 @@ def check_products(source_id: int) -> None:
     log.info("source.products_checked", source=source.pk, products=len(waits), requests=downloader.requests)
 
 
-def _is_short_pause(error: Exception) -> bool:
-    return isinstance(error, HostBusyError) and error.wait <= RETRY_FOR
+def _note_failure(source: PriceSource, merchant: Merchant) -> None:
+    """Marks the shop as not answering, and lets the offers lapse that may be false by now.
+
+    The mark comes first, so that a webhook that arrives meanwhile lets its own offers lapse.
+    """
+    now = timezone.now()
+    PriceSource.objects.filter(pk=source.pk, unanswered_since=None).update(unanswered_since=now)
+    doubted_prices.lapse_unconfirmed(merchant, now=now)
 
 
 @transaction.atomic
 def _plan_next_request(source: PriceSource, merchant: Merchant, error: Exception, *, requests: int) -> None:
-    """Notes the failure, and decides when and how we ask next."""
+    """Decides when and how we ask next."""
     now = timezone.now()
-    if not _is_short_pause(error):
-        PriceSource.objects.filter(pk=source.pk, unanswered_since=None).update(unanswered_since=now)
     product_requests.count_requests(merchant, requests, now=now)
 
     waited = now - (source.unanswered_since or now)

@@ -10,7 +10,7 @@ from django.db import connections, transaction
 from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
-from pricing.following.sources import services
+from pricing.following.sources import product_checks, services
 from pricing.listings.waits import doubted_prices, list_waits
 from pricing.models import AnyOffer, CatalogueSettings
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
@@ -225,6 +225,23 @@ def test_a_rise_to_the_listed_price_with_vat_hides_the_offer_in_an_outage(site):
     reprice(shop, 48)
     shop.settle()
     assert BOTTLE not in shop.offers()
+
+
+def test_a_rise_that_arrives_while_we_handle_the_first_failure_hides_the_offer(site, monkeypatch):
+    shop = open_refusing_shop(site)
+    reprice(shop, 35)
+    lapse = doubted_prices.lapse_unconfirmed
+    offers = []
+
+    def lapse_and_raise_price(*arguments, **options):
+        monkeypatch.setattr(doubted_prices, "lapse_unconfirmed", lapse)
+        lapse(*arguments, **options)
+        reprice(shop, 48)
+        offers.append(shop.offers().get(BOTTLE))
+
+    monkeypatch.setattr(doubted_prices, "lapse_unconfirmed", lapse_and_raise_price)
+    product_checks.check_products(shop.source.pk)
+    assert offers == [None]
 
 
 def test_an_earlier_pause_does_not_mask_a_rise_in_the_next_outage(site):
