@@ -28,7 +28,7 @@ Each product is in one of these states:
 none     It has no wait, so we believe the list.
 quiet    Its wait remembers what webhooks have replaced, so that a cached list cannot bring that back.
 urgent   The same, and we keep asking the shop until it answers.
-doubted  The same, and the wait holds WooCommerce's price. That is never published: it only tells us of a rise.
+doubted  The same, and the wait holds WooCommerce's price. That is never published: it can only hide the old one.
 
 The table has the state that follows each event, and the function of `list_waits.py` or the file that decides:
 

@@ -107,7 +107,7 @@ def distrust_replaced_pairs(merchant: Merchant, listings: Iterable[Listing]) -> 
 
 
 def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
-    """Lets the offers lapse whose waits we are about to give up. Call it in no transaction.
+    """Lets the offers lapse whose waits we are about to give up. Call it outside a transaction.
 
     It sets no lock timeout: the job may be doing the same for seconds, and WooCommerce never repeats a failed webhook.
     """
@@ -116,10 +116,10 @@ def lapse_dropped(merchant: Merchant, *, now: datetime) -> None:
 
 
 def lapse_unconfirmed(merchant: Merchant, wine_ids: Collection[str | None] | None = None, *, now: datetime) -> None:
-    """Lets the offers lapse that may be false, since the shop has not answered their waits. Call it in no transaction.
+    """Lets the offers lapse that may be false, since the shop has not answered their waits.
 
-    Without `wine_ids`, it looks at all its wines. It commits after every few of them, since other shops' webhooks fail
-    if a wine stays locked for long.
+    Without `wine_ids`, it looks at all the shop's wines. Call it outside a transaction: it commits in batches, since
+    other shops' webhooks fail if a wine stays locked for long.
     """
     waits = ListWait.objects.filter(merchant=merchant, entered_price__isnull=False)
     is_waiting = Q(merchant=merchant, price__isnull=False, system_id__in=waits.values("system_id"))
