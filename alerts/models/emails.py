@@ -36,7 +36,7 @@ class EmailPreference(models.Model):
     class Meta:
         db_table = "alerts_mailwish"
         verbose_name = "email preference"
-        verbose_name_plural = "mail wishes"  # a released key in the export of personal data
+        verbose_name_plural = "mail wishes"  # its key in the export of personal data
 
     def __str__(self) -> str:
         return f"email preferences of {self.user_id}"

@@ -25,10 +25,10 @@ def save_reader_settings(request: HttpRequest) -> HttpResponse:
     form = ReaderForm(request.POST)
     if not form.is_valid():
         return render_settings(request, reader_form=form)
-    changes, country = form.changes(), current_reader().country or ANYWHERE
+    country = current_reader().country or ANYWHERE
     with transaction.atomic():
-        get_user_model().objects.filter(pk=user_id(request)).update(**changes)
-        if changes.get("country", country) != country:  # other shops count now
+        get_user_model().objects.filter(pk=user_id(request)).update(**form.cleaned_data)
+        if form.cleaned_data["country"] != country:  # other shops count now
             services.follow_new_country(user_id(request))
     messages.success(request, labels.SAVED)
     return redirect("notification-settings")

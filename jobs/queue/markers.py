@@ -24,7 +24,7 @@ from jobs.queue.scans import Scan
 # The partitions of all subscriptions are numbered consecutively. If two shared a sequence, the busy one would overwrite
 # the other's marker and hide its crash.
 SEQUENCES = 256
-SEQUENCE_PREFIX = "jobs_attempt_"  # their released name
+SEQUENCE_PREFIX = "jobs_attempt_"
 # A marker has the lower 40 bits of a delivery id, followed by a worker's number in 23 bits. 0 is no marker.
 WORKER_BITS = 23
 WORKER_MASK = 2**WORKER_BITS - 1

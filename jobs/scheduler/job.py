@@ -101,14 +101,12 @@ class Job:
 
 
 def declared_jobs() -> list[Job]:
-    """Returns the project's jobs, then the app's. One of the project replaces ours of the same name or handler."""
+    """Returns the project's jobs, then the app's. One of the project replaces ours of the same name."""
     jobs: list[Job] = list(load_declaration("SCHEDULE", "SCHEDULE", []))
     jobs += [Job(period.name, period.cron, handler, **period.options) for period, handler in find_periodic_tasks()]
-    return jobs + [
-        ours
-        for ours in load_declaration("BUILT_IN_SCHEDULE", "SCHEDULE", [])
-        if not any(job.name == ours.name or job.handler is ours.handler for job in jobs)
-    ]
+    names = {job.name for job in jobs}
+    built_in: list[Job] = load_declaration("BUILT_IN_SCHEDULE", "SCHEDULE", [])
+    return jobs + [job for job in built_in if job.name not in names]
 
 
 @cache

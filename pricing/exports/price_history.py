@@ -31,9 +31,9 @@ def write_csv(wine: Wine, *, all_terms: bool = False) -> Iterator[str]:
     yield "\ufeff" + _format_line(HEADER + MORE_COLUMNS if all_terms else HEADER)
     for late, *values in fetch_tuples(ROWS, [wine.pk, all_terms]):
         row = ObservedPrice(*values)
-        released = (row.at.astimezone(UTC).isoformat(), row.merchant_id, names.get(row.merchant_id, ""), row.price_usd)
+        plain = (row.at.astimezone(UTC).isoformat(), row.merchant_id, names.get(row.merchant_id, ""), row.price_usd)
         more = (*((None, None) if row.price_usd is None else stated_price(row)), row.terms) if all_terms else ()
-        yield _format_line((*released, "yes" if late else "no", *more))
+        yield _format_line((*plain, "yes" if late else "no", *more))
 
 
 def _format_line(cells: Sequence[object]) -> str:

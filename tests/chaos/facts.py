@@ -11,7 +11,7 @@ import psycopg
 from alerts.deliver.email.compose import message_id
 from alerts.events import SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL
 from alerts.models import Notification
-from jobs.email.transport import stable_message_id
+from jobs.email.message_ids import stable_message_id
 from jobs.models import LoggedMessage
 from tests.chaos.checks import AcceptedMail, Effect, FinalDeadLetter, FinalState, LoggedRow
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock

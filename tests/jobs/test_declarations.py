@@ -31,9 +31,9 @@ def test_a_project_without_modules_gets_redrive_and_retention(settings):
     assert {"ledger-purge", "dead-letter-retention", "message-months"} <= {job.name for job in declared_jobs()}
 
 
-@pytest.mark.parametrize("name", ["dead-letter-redrive", "ledger-purge", "own-name"])
-def test_what_a_project_declares_as_earlier_releases_did_replaces_ours(own, name):
-    route, job = Route(name, RUN_REDRIVE, External(print)), Job(name, "0 1 * * *", scheduled_jobs.purge_ledger)
+def test_a_route_or_job_of_the_project_replaces_ours_of_the_same_name(own):
+    route = Route("dead-letter-redrive", RUN_REDRIVE, External(print))
+    job = Job("ledger-purge", "0 1 * * *", scheduled_jobs.purge_ledger)
     own(route_list=[route], job_list=[job])
     assert [each for each in declared_routes() if RUN_REDRIVE in each.message_types] == [route]
     assert [each for each in declared_jobs() if each.handler is scheduled_jobs.purge_ledger] == [job]
@@ -86,6 +86,7 @@ def test_a_prefixed_setting_comes_before_a_plain_one_and_that_before_the_default
         ("SCHEDULE", "mistyped.schedule", ["jobs.W004"]),
         ("RUNBOOKS", ["fire", "flood"], ["jobs.W004"]),
         ("JOBS_ROUTES", "shop.routes", ["jobs.W005"]),
+        ("GAUGE_RETENTION", timedelta(days=30), ["jobs.E032"]),
         ("JOBS_BOARD_COLOUR", "green", []),
         ("TIME_ZONE", "Europe/Berlin", []),
     ],

@@ -15,7 +15,7 @@ from jobs.scheduler.job import Job, Run
 from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions, terms
 from winecellar.upgrades.from_0_2 import personal_links, private_names
-from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches, unsearched_events
+from winecellar.upgrades.from_0_4 import missing_rows, searches, unsearched_events
 from winecellar.upgrades.from_0_5 import further_purchases, unchanged_pages
 from winecellar.upgrades.from_0_8 import shop_products
 from winecellar.upgrades.from_0_10 import draft_wines, shopify_markets
@@ -45,7 +45,6 @@ CONVERSIONS = [
     conversion("personal-links", personal_links.take_back_personal_links),
     conversion("private-names", private_names.blank_private_names),
     conversion("search-origins", search_index.rebuild_outdated),
-    conversion("cellar-facts", cellar_facts.describe_all),
     conversion("missing-rows", missing_rows.convert),
     conversion("stored-searches", searches.convert),
     conversion("unsearched-events", unsearched_events.match_all),

@@ -266,7 +266,7 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
     facts = {
         "kind": result.kind,
         "total": result.total,
-        "would_pass": result.sendable,  # a released name: they pass the check, and may still fail
+        "would_pass": result.sendable,  # they pass the check, and may still fail
         "unchecked": result.unchecked,
         "would_fail": result.would_fail,
         "because": [vars(reason) for reason in result.sorted_reasons],

@@ -14,7 +14,7 @@ from jobs.exact_json import dumps, dumps_readable
 from jobs.hooks import load_event_history_hooks
 from jobs.processes.command import QueueCommand
 
-# The names that fields have in the released JSON output.
+# The names that fields have in the output of --json.
 JSON_NAMES = {
     "dead_letter_id": "letter",
     "message": "leg",
@@ -39,7 +39,7 @@ class Command(QueueCommand):
             raise CommandError(str(error)) from None
         history = selectors.load_event_history(found[0].event_id) if len(found) == 1 else None
         if history:
-            facts, lines = asdict(history, dict_factory=_with_released_names), _format_history(history)
+            facts, lines = asdict(history, dict_factory=_with_json_names), _format_history(history)
         elif found:
             facts = {"found": [vars(event) for event in found]}
             lines = (f"{event.event_id}  {_format_time(event.at)}  {event.why}" for event in found)
@@ -48,7 +48,7 @@ class Command(QueueCommand):
         self.stdout.write(dumps_readable(facts, write_value=_write_value) if json else "\n".join(lines))
 
 
-def _with_released_names(fields: list[tuple[str, Any]]) -> dict[str, Any]:
+def _with_json_names(fields: list[tuple[str, Any]]) -> dict[str, Any]:
     return {JSON_NAMES.get(name, name): value for name, value in fields}
 
 

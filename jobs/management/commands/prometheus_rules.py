@@ -58,7 +58,7 @@ RULE = """\
           summary: '{{{{ $labels.title }}}}'
           runbook: {runbook}
 """
-RELEASED_NAMES = {"subscription-suspended": "SubscriptionPaused"}
+RULE_NAMES = {"subscription-suspended": "SubscriptionPaused"}  # the others are named after their alarms
 # WatchmanSilent notices the first. No metrics are exported during the second: the first rule notices it.
 OUTSIDE_ALARMS = {"watchman-silent", DATABASE_UNAVAILABLE}
 
@@ -83,7 +83,7 @@ def render() -> str:
     )
     rules = [
         RULE.format(
-            name=RELEASED_NAMES.get(name, name.title().replace("-", "")),
+            name=RULE_NAMES.get(name, name.title().replace("-", "")),
             alarm=name,
             severity=alarm.severity,
             runbook=runbook_path(name),

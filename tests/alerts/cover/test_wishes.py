@@ -110,7 +110,8 @@ class TestAlerts:
         assert reported_names() == [title]
 
     def test_the_alert_for_my_unlisted_wine_is_a_wish_for_any_vintage(self, client):
-        client.post(reverse("my-wine-alert", args=["bottle", own_bottle(client, "Civetta Barolo").pk]))
+        page = reverse("my-wine", args=["bottle", own_bottle(client, "Civetta Barolo").pk])
+        client.post(page, {"any_vintage": "yes"})
         emails()
         list_barolos()
         assert reported_names() == ["Barolo Civetta"]

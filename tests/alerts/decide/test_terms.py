@@ -197,7 +197,7 @@ def test_alerts_follow_their_owner_to_another_country():
     ask("180")
     assert subjects() == []
     assert "Not available here" in page()
-    settings = {"time_zone": "Europe/Berlin", "currency": "EUR"}
+    settings = {"time_zone": "Europe/Berlin", "region": "auto", "currency": "EUR"}
     signed_in().post(reverse("reader-settings"), settings | {"country": "GB"})
     assert len(emails()) == 1
     signed_in().post(reverse("reader-settings"), settings | {"country": "FR"})

@@ -152,12 +152,10 @@ def test_the_first_page_of_a_visitor_follows_the_browsers_language() -> None:
 @pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_the_format_can_be_chosen_in_the_settings_and_given_back_to_the_time_zone(as_alice: Client) -> None:
-    place = {"time_zone": "Europe/Berlin", "currency": "EUR"}
+    place = {"time_zone": "Europe/Berlin", "currency": "EUR", "country": "ZZ"}
     as_alice.post(reverse("reader-settings"), place | {"region": "IE"})
     assert "≈ €100.00 $125.00 at Merchant X" in words(as_alice)
     assert '<option value="IE" selected>' in as_alice.get(reverse("notification-settings")).text
-    as_alice.post(reverse("reader-settings"), place)  # a form of an earlier release
-    assert User.objects.get().region == "IE"
     as_alice.post(reverse("reader-settings"), place | {"region": "auto"})
     assert "≈ 100,00 € 125,00 $ at Merchant X" in words(as_alice)
 

@@ -11,11 +11,9 @@ from typing import Any
 
 from django.db import transaction
 from django.db.models import Q
-from django.utils import timezone
 
-from winecellar.cellars.bottles.authors import describe_wine_of
 from winecellar.cellars.bottles.services import CellarRefusedError, rewrite_entry
-from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.models import Cellar, Consumption
 from winecellar.cellars.note_fields import NoteDetails
 from winecellar.cellars.notes import labels
 
@@ -45,15 +43,6 @@ def add_notes(*, cellar: Cellar, notes: Iterable[NoteDetails], now: datetime) ->
         ]
         _check_room(cellar, len(entries))
         return Consumption.objects.bulk_create(entries, batch_size=CHUNK)
-
-
-def rate_wine_of(*, cellar: Cellar, bottle: Bottle, rating: int, in_stars: bool, now: datetime) -> None:
-    """Adds today's rating of a wine, unless it repeats the last. Raises CellarRefusedError if the diary is full."""
-    wine_and_day = describe_wine_of(bottle)
-    wine_and_day["on"] = timezone.localdate(now)
-    last = cellar.entries.filter(author=cellar.author_id, **wine_and_day).first()
-    if last is None or last.rating != rating:
-        add_note(cellar=cellar, details=NoteDetails(**wine_and_day, rating=rating, in_stars=in_stars), now=now)
 
 
 def keep_new_notes(cellar: Cellar, notes: Iterable[NoteDetails]) -> list[NoteDetails]:

@@ -93,7 +93,7 @@ def _list_waiting(user_id: int | None, subject: WineSubject, confirmed: bool, no
     cards = []
     if other := _find_other_vintage(subject):
         on_other = list_alerts_on_wine(user_id=user_id, wine=other, confirmed=confirmed, now=now)
-        cards = [card for card in on_other if is_for_any_vintage(card.alert)]
+        cards = [card for card in on_other if _is_for_any_vintage(card.alert)]
     searches = [
         _wish_for(subject.sought, any_vintage=any_vintage, has_price=has_price).to_json()
         for any_vintage in (True, False)
@@ -106,7 +106,7 @@ def _list_waiting(user_id: int | None, subject: WineSubject, confirmed: bool, no
     return [replace(card, status=labels.ACTIVE) if card.status in labels.MET else card for card in cards]
 
 
-def is_for_any_vintage(alert: Alert) -> bool:
+def _is_for_any_vintage(alert: Alert) -> bool:
     wish = alert.saved_search.wish if alert.is_search else None
     return wish.vintage is None if wish else alert.any_vintage
 

@@ -11,11 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from django.db import transaction
+from django.utils import timezone
 
 from pricing.models import Wine
 from winecellar.cellars.bottles import services
+from winecellar.cellars.bottles.authors import describe_wine_of
 from winecellar.cellars.models import Bottle, Cellar
-from winecellar.cellars.notes.services import rate_wine_of
+from winecellar.cellars.note_fields import NoteDetails
+from winecellar.cellars.notes.services import add_note
 from winecellar.cellars.valuation.nightly import value_cellars
 from winecellar.demo.data.market import DAYS
 
@@ -61,8 +64,7 @@ def add_cellar(*, user_id: int, now: datetime) -> int:
     for bottles in pending:
         _add_bottles(cellar, bottles, now)
     for days_ago, (wine_id, points) in TASTED_WINES.items():
-        bottle = _find_bottle(cellar, wine_id)
-        rate_wine_of(cellar=cellar, bottle=bottle, rating=points, in_stars=False, now=now - timedelta(days=days_ago))
+        _rate_wine(cellar, wine_id, points, now - timedelta(days=days_ago))
     return added
 
 
@@ -94,6 +96,11 @@ def _consume_bottle(cellar: Cellar, wine_id: str, points: int, note: str, at: da
     services.consume_bottles(
         cellar=cellar, bottle_id=bottle_id, quantity=1, how="drunk", on=at.date(), rating=points, note=note, now=at
     )
+
+
+def _rate_wine(cellar: Cellar, wine_id: str, points: int, now: datetime) -> None:
+    wine_and_day = describe_wine_of(_find_bottle(cellar, wine_id)) | {"on": timezone.localdate(now)}
+    add_note(cellar=cellar, details=NoteDetails(**wine_and_day, rating=points), now=now)
 
 
 def _find_bottle(cellar: Cellar, wine_id: str) -> Bottle:

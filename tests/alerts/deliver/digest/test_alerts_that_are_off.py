@@ -33,7 +33,7 @@ def expire(alert):
 TURN_OFF = {
     "paused": lambda alert: services.pause(alert=alert, now=timezone.now()),
     "snoozed": partial(snooze, period=timedelta(days=1)),
-    "snoozed until a rise": partial(snooze, period=None),
+    "snoozed until a rise": lambda alert: Alert.objects.filter(pk=alert.pk).update(snoozed_until_rise=True),
     "deleted": lambda alert: services.delete_alert(alert=alert, now=timezone.now()),
     "unsubscribed": lambda alert: unsubscribe(request_for(Scope.ALERT, alert.user, alert), now=timezone.now()),
 }

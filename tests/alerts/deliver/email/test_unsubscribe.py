@@ -202,7 +202,7 @@ def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     assert not EmailPreference.objects.exists()
 
 
-def test_the_export_has_email_preferences_under_their_released_key() -> None:
+def test_the_export_has_email_preferences_as_mail_wishes() -> None:
     owner = person()
     EmailPreference.objects.create(user=owner, frequency="daily")
     document = json.loads("".join(export(person=owner, now=timezone.now())))

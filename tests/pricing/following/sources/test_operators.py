@@ -186,12 +186,8 @@ def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client
     assert (len(rows), rows[source].next_check, len(two)) == (2, early, len(one))
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [("", "/shops"), ("add/", "/shops/add"), ("7/change/", "/shops/7"), ("7/", "/shops/7"), ("x/history/", "/shops")],
-)
-def test_the_addresses_in_the_admin_lead_to_the_new_pages(client: Client, old: str, new: str) -> None:
-    assert client.get(f"/admin/pricing/pricesource/{old}").url == new
+def test_the_link_to_a_shop_in_an_alarm_email_that_was_sent_leads_to_its_page(client: Client) -> None:
+    assert client.get("/admin/pricing/pricesource/7/change/").url == "/shops/7"
 
 
 @pytest.mark.expensive

@@ -41,7 +41,7 @@ def test_a_members_own_cellar_stays_private_and_comes_back(alice: Client, how: s
     bob = member()
     opens(bob, shared, "Lovely")
     assert "Rayas" not in get(alice, "/cellar")
-    assert alice.get(f"/cellar/bottles/{private.pk}").status_code == 404
+    assert alice.get(f"/cellar/wines/bottle/{private.pk}").status_code == 404
     if how == "leaves":
         post(bob, "/cellar/household/leave")
     else:

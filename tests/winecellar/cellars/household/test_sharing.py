@@ -47,8 +47,8 @@ def test_a_member_sees_and_changes_the_same_bottles_and_a_stranger_none(alice: C
     assert "Under the stairs" in get(bob, "/wines/wn_4417")
     post(bob, "/cellar/add/other", **DETAILS)
     assert "Pommard" in get(alice, "/cellar")
-    assert bob.get(f"/cellar/bottles/{montrose.pk}")["Location"] == f"/cellar/wines/bottle/{montrose.pk}"
-    assert browser("charlie").get(f"/cellar/bottles/{montrose.pk}").status_code == 404
+    assert "Under the stairs" in get(bob, f"/cellar/wines/bottle/{montrose.pk}")
+    assert browser("charlie").get(f"/cellar/wines/bottle/{montrose.pk}").status_code == 404
 
 
 @pytest.mark.slow

@@ -18,9 +18,12 @@ from tests.helpers.cellars.household.cast import DETAILS, browser, get, member, 
 from tests.helpers.cellars.my_wines.cast import MORGON, note, page_of
 from tests.helpers.cellars.my_wines.facts import sold
 from tests.helpers.cellars.photos.cast import indexed, listed, photograph
-from winecellar.cellars.models import Bottle, BottlePhoto
 
 LABEL = "*JEAN FOILLARD|Morgon|Côte du Py|2021"
+
+
+def ask_for_any_vintage(client, page):
+    return post(client, page, any_vintage="yes")
 
 
 @pytest.mark.slow
@@ -78,11 +81,11 @@ def test_a_corrected_name_takes_along_the_notes_that_were_written_under_it(alice
 
 
 @pytest.mark.expensive
-def test_one_tap_creates_one_alert_for_any_vintage(alice):
+def test_the_form_creates_one_alert_for_any_vintage(alice):
     held = bottle(sold("2016", "154.00"))
-    post(alice, f"{page_of(held)}/alert")
+    ask_for_any_vintage(alice, page_of(held))
     sold("2017", "90.00", vintage=2017)
-    assert "You already have this alert." in post(alice, f"{page_of(held)}/alert")
+    assert "You already have this alert." in ask_for_any_vintage(alice, page_of(held))
     alert = Alert.objects.get()
     assert (alert.wine_id, alert.kind, alert.any_vintage) == ("wn_2016", "any", True)
     assert "Create another alert" in get(alice, page_of(held))
@@ -93,7 +96,7 @@ def test_one_tap_creates_one_alert_for_any_vintage(alice):
 def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     (sold_out,) = indexed(wine())
     for row in (bottle(sold_out), note("Lovely", name="Morgon Côte du Py 2020")):
-        post(alice, f"{page_of(row)}/alert")
+        ask_for_any_vintage(alice, page_of(row))
         assert "Create another alert" in get(alice, page_of(row))
     assert list(Alert.objects.order_by("pk").values_list("kind", "search")) == [
         ("any", None),
@@ -104,12 +107,11 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
 @pytest.mark.expensive
 def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_it(alice):
     page = page_of(note("Lovely"))
-    post(alice, f"{page}/alert")
+    ask_for_any_vintage(alice, page)
     sold("2022", "44.00", **MORGON, vintage=2022, region="")
     words = get(alice, page)
     assert "$44.00" in words
     assert "Create another alert" in words
-    assert "You already have this alert." in post(alice, f"{page}/alert")
 
 
 @pytest.mark.expensive
@@ -171,18 +173,6 @@ def test_my_wine_does_not_come_before_one_that_fits_the_label_better(alice):
     assert page.index("Le Petit Belcastel Tourvieille 2016") < page.index("Cedar")
 
 
-@pytest.mark.expensive
-@pytest.mark.labels
-def test_adding_one_twice_makes_one_row(alice):
-    bought = bottle(sold("2016", "154.00"), producer="Château Montrose", paid="100")
-    for address in (f"{photograph(alice)}/add/wn_2016", f"{photograph(alice, LABEL)}/add/note/{note('Good').pk}"):
-        for _ in range(2):
-            post(alice, address, vintage="2016", keeps_photo="on")
-    added = Bottle.objects.exclude(pk=bought.pk).values_list("name", "vintage", "quantity")
-    assert list(added) == [("Ch. Montrose", 2016, 2), ("Morgon Côte du Py", 2016, 2)]
-    assert BottlePhoto.objects.count() == 2
-
-
 @pytest.mark.slow
 @pytest.mark.labels
 def test_nothing_is_seen_outside_the_household(alice):
@@ -190,9 +180,9 @@ def test_nothing_is_seen_outside_the_household(alice):
     charlie = browser("charlie")
     for row in (held, mine):
         assert charlie.get(page_of(row)).status_code == 404
-        assert charlie.post(f"{page_of(row)}/alert").status_code == 404
+        assert charlie.post(page_of(row), {"any_vintage": "yes"}).status_code == 404
         assert Client().get(page_of(row)).status_code == 302
-    assert charlie.post(f"{photograph(charlie, LABEL)}/add/note/{mine.pk}").status_code == 404
+    assert charlie.post(f"{page_of(mine)}/add", DETAILS).status_code == 404
     assert "No wine found" in get(charlie, photograph(charlie, LABEL))
     for client in (charlie, Client()):
         for path in ("/wines?q=foillard", "/wines/suggestions?q=foillard"):

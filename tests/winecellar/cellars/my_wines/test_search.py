@@ -228,14 +228,6 @@ def test_the_job_matches_the_notes_that_a_page_or_a_batch_has_left(monkeypatch):
     assert linked.count() == 3
 
 
-@pytest.mark.django_db(transaction=True)
-def test_an_upgrade_prepares_stored_rows():
-    Consumption.objects.create(cellar=cellar(), bottle=bottle(quantity=0), quantity=1, on="2024-01-01")
-    note("Cedar")
-    call_command("run_job", "cellar-facts")
-    assert sorted(RowFacts.objects.values_list("kind", flat=True)) == ["bottle", "entry", "note"]
-
-
 def test_a_bin_that_looks_like_a_pack_finds_only_its_bottles():
     bottle(name="Barolo", bin="X1")
     bottle(name="Chablis", bin="X2", size_ml=1500)

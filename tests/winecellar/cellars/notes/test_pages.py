@@ -73,12 +73,11 @@ def test_a_partner_who_edits_my_bottles_leaves_my_rating_alone(alice):
     held = bottle(name="Pommard", rating=93)
     bob, path = member(), f"/cellar/bottles/{held.pk}/edit"
     assert "Ali wrote the rating and remark" in get(bob, path)
-    post(bob, path, **DETAILS, location="Garage", rating="70", note="Thin")
+    post(bob, path, **DETAILS, location="Garage", deletes_rating="on", note="Thin")
     assert Bottle.objects.values_list("location", "rating", "note", "author__name").get() == ("Garage", 93, "", "Ali")
-    assert notes() == {("Bobby", 70, "")}
-    post(bob, path, **DETAILS, rating="")
+    post(alice, path, **DETAILS)
     assert "Delete the rating of these bottles, 93/100" in get(alice, path)
-    post(alice, path, **DETAILS, rating="")
+    post(alice, path, **DETAILS, deletes_rating="on")
     post(bob, path, **DETAILS, note="Top shelf")
     assert Bottle.objects.values_list("rating", "author__name").get() == (None, "Bobby")
 

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from tests.helpers.cast import person
 from tests.helpers.cellars.cast import NIGHT, SLOT, bottle, cellar
-from tests.helpers.cellars.household.cast import DETAILS, accept, browser, download, get, member, post, upload
+from tests.helpers.cellars.household.cast import accept, browser, download, get, member, post, upload
 from tests.helpers.cellars.my_wines.cast import MORGON, note, page_of
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.bottles import services
@@ -56,19 +56,6 @@ def test_a_note_on_bottles_that_are_gone_stays_in_its_form(alice):
         assert "no longer in your cellar" in page
         assert "Cherries" in page
     assert not Consumption.objects.exists()
-
-
-@pytest.mark.expensive
-def test_a_rating_that_is_posted_with_bottles_becomes_one_note_of_today(alice):
-    assert "Enter stars" in post(alice, "/cellar/add/other", **DETAILS, rating="superb")
-    post(alice, "/cellar/add/other", **DETAILS, rating="91")
-    Bottle.objects.update(rating=5)
-    path = f"/cellar/bottles/{Bottle.objects.get().pk}/edit"
-    for posted in ({"rating": "4.5"}, {"rating": "4.5"}, {"rating": "5"}, {}):
-        post(alice, path, **DETAILS, **posted)
-    today = timezone.localdate()
-    assert [(each.on, each.verdict) for each in Consumption.objects.all()] == [(today, "4.5 stars"), (today, "91/100")]
-    assert Bottle.objects.values_list("rating", "quantity").get() == (5, 2)
 
 
 def test_neither_a_remark_nor_a_partner_nor_a_former_member_hides_my_rating(alice):

@@ -82,22 +82,16 @@ def test_bottles_that_are_added_from_the_wines_page_keep_the_photo(alice, montro
     form = action(alice, alice.get(photograph(alice))["Location"], "Add")
     assert "Keep the photo" in get(alice, form)
     post(alice, form, **DETAILS | {"name": montrose.name}, producer=montrose.producer, vintage="2016", keeps_photo="on")
-    assert BottlePhoto.objects.get().bottle.wine == montrose
-
-
-@pytest.mark.expensive
-def test_one_tap_adds_a_bottle_with_its_picture(alice, montrose):
-    page = post(alice, f"{photograph(alice)}/add/wn_2016", vintage="2016", keeps_photo="on")
-    added = Bottle.objects.get()
-    assert "Added 1 bottle" in page
-    assert (added.wine, added.vintage, added.quantity) == (montrose, 2016, 1)
+    added = BottlePhoto.objects.get().bottle
+    assert (added.wine, added.vintage) == (montrose, 2016)
     assert alice.get(f"/cellar/bottles/{added.pk}/large.webp").content == b"large"
     assert f"/cellar/bottles/{added.pk}/small.webp" in alice.get("/cellar").text
 
 
 @pytest.mark.slow
 def test_a_bottle_of_an_unlisted_vintage_gets_no_other_vintages_wine(alice, montrose):
-    post(alice, f"{photograph(alice)}/add/wn_2016", vintage="2009")
+    form = action(alice, alice.get(photograph(alice))["Location"], "Add")
+    post(alice, form, **DETAILS | {"name": montrose.name}, producer=montrose.producer, vintage="2009")
     added = Bottle.objects.get()
     assert (added.wine, added.vintage, added.family_id) == (None, 2009, montrose.family_id)
     assert not BottlePhoto.objects.exists()

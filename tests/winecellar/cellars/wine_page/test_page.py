@@ -89,11 +89,10 @@ def test_the_actions_begin_with_the_open_vintage(alice):
 
 
 @pytest.mark.expensive
-def test_a_purchase_is_a_line_and_its_address_and_actions_lead_to_the_wine(alice):
+def test_a_purchase_is_a_line_and_its_actions_lead_to_the_wine(alice):
     held = bottle(sold("2016", "154.00"), quantity=2, on_order=1, paid="99", store="Corner shop", location="Hall")
     address = f"/cellar/bottles/{held.pk}"
     assert "2 bottles · Hall and 1 on the way Paid $99.00 each at Corner shop It arrived" in get(alice, page_of(held))
-    assert alice.get(address)["Location"] == page_of(held)
     fields = {"quantity": "1", "location": "Attic", "currency": "USD", "wine": "wn_2016", "answer": "no"}
     for name in ("receive", "move", "estimate", "wine", "guess", "delete-photo"):
         assert alice.post(f"{address}/{name}", fields)["Location"] == page_of(held), name
