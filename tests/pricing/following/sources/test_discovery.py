@@ -62,6 +62,17 @@ def test_a_shopify_shop_is_found_behind_an_odd_home_page_and_without_its_meta_fi
     assert "/meta.json" not in site.paths
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("encoding", "charset"), [("cp1250", "; charset=windows-1250"), ("utf-8", ""), ("utf-16", "; charset=utf-8")]
+)
+def test_a_home_page_is_read_in_the_encoding_of_its_byte_order_mark_or_header(site, encoding, charset):
+    market(site, "", "20.00", "USD")
+    page = '<html><title>Vinotéka U Dvořáků</title><script>Shopify.currency = {"active":"USD"}</script>'
+    follow(site.shows("/", page.encode(encoding), headers={"Content-Type": f"text/html{charset}"}))
+    assert Merchant.objects.get().name == "Vinotéka U Dvořáků"
+
+
 def woocommerce(site, folder, api):
     product = {"id": 1, "name": "Cuvée 1 2019", "prices": {"price": "2000", "currency_code": "EUR"}}
     product["is_password_protected"] = False
