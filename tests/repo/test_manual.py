@@ -41,13 +41,21 @@ def test_the_environment_variables_are_those_that_the_code_reads():
     )
 
 
+def without_old_settings(text: str) -> str:
+    """Drops the first column of the changelog's table of old settings, whose names are meant to be gone."""
+    before, heading, rest = text.partition("\n### Old settings\n")
+    section, next_heading, after = rest.partition("\n#")
+    section = re.sub(r"^\| `[A-Z_]+` ", "", section, flags=re.MULTILINE)
+    return before + heading + section + next_heading + after
+
+
 @pytest.mark.slow
 def test_pages_name_only_settings_and_commands_that_exist():
     code = " ".join(path.read_text() for path in tracked("*.py", "Makefile", "deploy", "Containerfile"))
     code += " COMPOSE_FILE"  # Docker's
     known = set(re.findall(r"\b[A-Z]+(?:_[A-Z]+)+\b", code))
     for page in PAGES:
-        text = page.read_text()
+        text = without_old_settings(page.read_text())
         assert set(re.findall(r"`(?:JOBS_)?([A-Z]+(?:_[A-Z]+)+)`", text)) <= known, (
             f"{page} names a constant that no code has."
         )

@@ -1,7 +1,6 @@
 """Checks a deployment without changing anything, and explains how to fix each problem. Runs as `manage.py doctor`.
 
-A check that the database role is not allowed to run gives a note. The runbooks and CHANGELOG.md refer to the names
-of its findings.
+A check that the database role is not allowed to run gives a note. The runbooks refer to the names of its findings.
 """
 
 from __future__ import annotations
