@@ -1,6 +1,14 @@
 """Decides whether a shop has only reworded a listing, or now sells another wine under its ID. Pure.
 
 Between shops, a Monthelie is taken for red. Within one listing, such a guess gives way to what the shop states.
+
+the shop                                          the listing
+------------------------------------------------  ------------------------------------------------------------------
+keeps the ID, barcode, vintage and size           keeps its wine, unless the shop gives that barcode to another too
+changes order, case, a region or the usual grape  keeps its wine at any price
+adds a colour that we would not have guessed      keeps it at a near price, unless somebody has stated another colour
+adds or drops unknown words                       keeps it at a near price. A new number or a second wine moves it
+turns a Champagne or a grape into its rosé        moves, since the plain name is another wine. So does a white port
 """
 
 from __future__ import annotations

@@ -7,6 +7,10 @@
 Transactions are those of all databases in pg_stat_database, autovacuum's too. CPU time is that of all processes of the
 site and of Postgres, including those that ended meanwhile. Memory is their PSS at the end. Afterwards, single
 prices show how soon handlers start. Needs Linux.
+
+With `--minutes 5` on the machine of docs/internals/performance.md, the site used 1.3% of a core, a third of that in
+Postgres, and made 16,000 transactions an hour. Its processes had 276 MB, and Postgres 150 MB. It uses more while a
+`prices-missing` incident is open, since its check then runs every 15 seconds.
 """
 
 from __future__ import annotations

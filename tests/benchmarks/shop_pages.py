@@ -1,6 +1,17 @@
 """Reads a shop's pages and pictures with and without their limits: python -m tests.benchmarks.shop_pages
 
 The ways take turns. CPU time includes all child processes, and the start of the fork server.
+
+It reads 60 pages of 20 kB, and converts 60 JPEGs of 800 × 1,200 pixels. On Linux, each input gets its limits in a fork
+of a process that has imported the reader. On macOS, it gets a new Python. On the machine of
+docs/internals/performance.md, the CPU times were:
+
+                without limits   in a fork   in a new Python
+    a page               14 ms       30 ms            234 ms
+    a picture            33 ms       43 ms            127 ms
+
+A new Python spends most of that time on imports, above all on compiling the reader's regular expressions. So a page
+that comes more than a minute after the last costs as much on Linux too.
 """
 
 from __future__ import annotations

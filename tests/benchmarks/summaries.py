@@ -4,6 +4,12 @@
 
 Everybody gets daily summaries, and has an alert for one of 1,000 wines with 25 old notifications. With news, one more
 waits for the summary. Each figure is the median of three runs. Needs Linux.
+
+On the machine of docs/internals/performance.md, the CPU times of Python and Postgres were:
+
+    people   without news           all with news
+     2,000   0.01 s, under 0.01 s    1.1 s, 0.29 s
+    20,000   0.01 s, under 0.01 s   10.0 s, 2.7 s
 """
 
 from __future__ import annotations

@@ -3,6 +3,8 @@
 A worker, the scheduler and the monitor run in a project that has only the queue. Two empty tasks are enqueued each
 second, beside many that wait: for one key, for their time, for a retry, in a paused subscription, or as dead letters.
 The measurement begins when the worker has seen all of them, and the database is vacuumed. It takes about ten minutes.
+
+A call behind a key is written when a worker first sees it, and then not until its turn.
 """
 
 from __future__ import annotations

@@ -1,4 +1,12 @@
-"""Finds the variant that a user has confirmed on a later reading of its page. In doubt it is missing. Pure."""
+"""Finds the variant that a user has confirmed on a later reading of its page. In doubt it is missing. Pure.
+
+Its offer lapses if we cannot tell which variant it is, if the page shows another currency or market, or if the price
+is PAGE_PRICE_FACTOR away from the confirmed one. It also lapses if the price changes beside a new notice of selling
+out. “Almost sold out”, a notice about collection, and one that a sold-out variant explains are no such notices.
+
+If a page begins to state attributes, the bottle is still found. If they show that it is not a standard bottle, its
+price must be near the confirmed one, and is no longer public.
+"""
 
 from __future__ import annotations
 

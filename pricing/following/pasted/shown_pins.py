@@ -2,6 +2,10 @@
 
 The likeliest amount is found by being the likeliest again, and any other by its label. An unchanged price cannot be a
 false drop. A new one counts only if the page shows it as it showed the confirmed one.
+
+So it must have the same currency, size, tax and condition. Unless a sale has begun or ended, it must also have the same
+label, and the same place or line above. An amount with an ID can move and change its label. We refuse to watch any
+amount that is neither the likeliest nor has a label of its own, and a “from” price or an end of a range.
 """
 
 from __future__ import annotations

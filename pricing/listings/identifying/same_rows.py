@@ -2,6 +2,11 @@
 
 Neither makes it another product. If a list repeats an ID, its first row has it. An ID that we have made changes with
 the columns that we use. A name gains a grape when a merchant fills that column, or when we learn to read it.
+
+A new tier or sweetness, such as “Auslese”, does make another wine. A reworded row without an ID is matched by its name,
+or takes the wine of the row that it replaces at the same price in a complete list. If only its price tells it from
+another row, it gets the wine with the nearest price. If a grape shows that two shops' listings of one wine are two
+wines, the shop that listed it first keeps the wine.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Loads what a shop has listed as the known wines, and recognises a product that has only got a new ID."""
+"""Loads what a shop has listed as the known wines, and recognises a product that has only got a new ID.
+
+Such a product keeps its wine, and is no arrival. If its name alone is not enough, as with “Chablis”, its price must
+stay within a factor of 2, and be equal while the old ID is on sale.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Describes how a product appears in its shop, so that a list can be compared with what a webhook has replaced."""
+"""Describes how a product appears in its shop, so that a list can be compared with what a webhook has replaced.
+
+We cannot tell a cached list from a change that was taken back without a webhook, so such a change waits for CACHE_TIME.
+Nor can we tell a cut from £30 to £25 from a purchase whose webhook lacks the VAT or has a club's price, so the first
+such purchase costs four requests.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 """Tells a list of products, such as a category, from the page of one product, if neither has markup.
 
 A list repeats one card: a link, and then a price. A product's page begins with a price that is unlike what follows.
+
+A search with one or two results can pass for a product's page. Its user sees the name and the amount before confirming.
 """
 
 from __future__ import annotations

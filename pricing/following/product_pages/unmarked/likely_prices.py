@@ -1,6 +1,13 @@
 """Lists the amounts that may be the price on a page without a price in its markup, the likeliest first.
 
 The likeliest is sometimes wrong. So this is only for pasted pages, whose users say which amount is the price.
+
+It is the amount in an element with an ID such as `product-price`. Otherwise it is the first that stands outside a
+sentence, has no condition, and has no lower price or price with tax beside it.
+
+We read no style sheets. So if “De R$ 120” stands above “R$ 48”, we assume a sale, however deep the cut. An amount after
+“+” or “1 l =”, or below a label such as “Delivery”, is listed last. If “Delivery” or “Coupon” stands only below a bare
+amount, we cannot tell that amount from a sale.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
 """Compares the address from which a WooCommerce webhook comes with that of the shop's list. Pure.
 
 WordPress makes both from its home address, which a copy of the shop changes.
+
+A folder such as /de is another address too. It may be a translation or a copy, and reading the list only delays a
+true price.
 """
 
 from __future__ import annotations
