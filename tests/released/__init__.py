@@ -18,6 +18,7 @@ RELEASES = [
     "39240695",
     "1ba2d2e0",
     "d84541d0",
+    "0402a33b",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

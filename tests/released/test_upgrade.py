@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from decimal import Decimal
 from io import StringIO
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
@@ -23,7 +24,7 @@ from django.apps import apps
 from django.core import mail
 from django.core.management import call_command
 from django.db import connection, transaction
-from django.db.models import F
+from django.db.models import F, Q
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -41,17 +42,17 @@ from pricing.corrections.services import undo
 from pricing.freshness.lapses import is_warned, senders_with_offers
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import (
+    AnyOffer,
+    CatalogueFile,
     Correction,
     DailyPrice,
     Listing,
     ListWait,
     Merchant,
     MissingRow,
-    Offer,
     PriceHistory,
     PriceSource,
     SigningSecret,
-    SpecialOffer,
     Wine,
 )
 from pricing.offers.selectors import load_offers
@@ -60,9 +61,12 @@ from security.encryption import unseal
 from tests.helpers import database_clock, databases
 from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
+from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.stages import OneAfterTheOther
+from tests.helpers.feeds import shops
 from tests.helpers.model_shops.woocommerce import LIST
 from tests.helpers.pictures.shop import Answer, Shop
+from tests.helpers.pricing.admin import staff
 from tests.helpers.released.upgraded_site import ALICE, PERSON, send_price, set_clock
 from tests.helpers.sources.servers import site
 from tests.released import HERE, RELEASES, dumps, schema
@@ -100,6 +104,7 @@ DISCARDED = {
     "alerts_alertmatch.merchant_id": "the merchant of that event",
     "alerts_alertmatch.merchant_name": "a copy of a merchant's name, which nothing shows",
 }
+SIGNING_SECRET = "made-up-secret-of-the-sample-shops"
 
 Values = dict[str, Any]
 
@@ -193,8 +198,9 @@ def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, re
         Listing.objects.exclude(wine=None).exclude(title__regex="In Bond|Duty Paid").values_list("pk", "wine")
     )
     readable = Listing.objects.exclude(title__endswith="Jeroboam")  # that can be three litres or more
-    # A draft, and a row whose price may be for one bottle or for the case.
-    held = Listing.objects.filter(wine=None, title__regex=r"\((Copy|OWC 6)\)$").in_bulk()
+    # A draft, rows whose price may be for one bottle or for the case, and the unknown size “DBt”.
+    is_held = Q(title__regex=r"\((Copy|OWC 6)\)$") | Q(merchant__in=["mch_2003", "mch_2004"])
+    held = Listing.objects.filter(is_held, wine=None).in_bulk()
     waiting = list(readable.filter(wine=None, set_aside_at=None).exclude(pk__in=held).values_list("pk", flat=True))
     assert bool(waiting) == (request.node.callspec.params["upgraded"] == "beb14174")
     run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
@@ -214,9 +220,10 @@ def test_its_wines_in_bond_and_duty_paid_and_its_case_become_offers_of_their_win
     run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
     load_schedule()["match-listings"].handler(run)
     assert list(Wine.objects.filter(pk__in=extra).values_list("merged_into", flat=True)) == ["wn_4417"] * 2
-    special = SpecialOffer.objects.filter(wine="wn_4417").values_list("merchant", "terms", "native_price")
+    offers = AnyOffer.objects.filter(wine="wn_4417")
+    special = offers.exclude(terms="").values_list("merchant", "terms", "native_price")
     assert set(special) == {("mch_701", "case_6", 150), ("mch_702", "in_bond", 110)}
-    assert Offer.objects.filter(wine="wn_4417", merchant="mch_702", native_price=140, tax="included").exists()
+    assert offers.filter(terms="", merchant="mch_702", native_price=140, tax="included").exists()
     history = PriceHistory.objects.filter(pk__in=prices).values_list("wine", "terms")
     assert set(history) == {("wn_4417", ""), ("wn_4417", "in_bond")}
     assert sorted(Alert.objects.filter(pk__in=alerts, wine="wn_4417").values_list("includes_untaxed", flat=True)) == [
@@ -504,7 +511,7 @@ def test_its_json_link_gives_the_estimate_the_lapsed_price_and_the_spirit(upgrad
 
 @pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
 def test_its_offers_stay_lapsed_and_its_silent_merchant_stays_warned(upgraded: Values) -> None:
-    assert Offer.objects.filter(merchant="mch_1003", withdrawn_at=F("lapsed_at")).count() == 2
+    assert AnyOffer.objects.filter(merchant="mch_1003", withdrawn_at=F("lapsed_at")).count() == 2
     assert [merchant.pk for merchant in senders_with_offers() if is_warned(merchant)] == ["mch_1004"]
 
 
@@ -598,7 +605,7 @@ def test_its_people_find_their_alerts_bottles_and_likes(
 
 @pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
 def test_its_offers_stay_lapsed_and_its_missing_row_stays_warned_of(upgraded: Values) -> None:
-    assert Offer.objects.filter(merchant="mch_127_0_0_1_8161", withdrawn_at=F("lapsed_at")).count() == 2
+    assert AnyOffer.objects.filter(merchant="mch_127_0_0_1_8161", withdrawn_at=F("lapsed_at")).count() == 2
     assert list(MissingRow.objects.values_list("merchant", "source_id")) == [("mch_1101", "HL-13")]
 
 
@@ -771,7 +778,7 @@ def test_its_backfills_keep_a_chosen_wine_a_removed_match_and_the_wines_of_its_s
         call_command("run_job", job.name, stdout=StringIO(), stderr=StringIO())
     matches = Bottle.objects.filter(pk__in=[21, 22]).order_by("pk").values_list("wine", "relative")
     assert list(matches) == [("wn_6ec45235d603", "wn_6ec45235d603"), (None, None)]
-    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8164", withdrawn_at=None)
+    offers = AnyOffer.objects.filter(merchant="mch_127_0_0_1_8164", withdrawn_at=None)
     assert dict(offers.values_list("wine", "price_usd")) == {"wn_7d0145285ae5": 33, "wn_f904978f0dc7": 29}
 
 
@@ -786,7 +793,7 @@ def test_its_pasted_pages_keep_their_prices_beside_a_longer_title_a_stock_and_a_
 @pytest.fixture
 def quayside(upgraded: Values, site: Shop, monkeypatch: pytest.MonkeyPatch) -> Shop:
     """Moves the followed shop to a server without a list, and keeps its check within the test's transaction."""
-    followed = PriceSource.objects.filter(address__startswith="http://127.0.0.1:816")
+    followed = PriceSource.objects.filter(kind=PriceSource.Kind.WOOCOMMERCE)
     followed.update(address=site.url(""), url=site.url("/wp-json/wc/store/v1/products"))
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
     monkeypatch.setattr(connection, "close", lambda: None)
@@ -825,7 +832,7 @@ def test_its_waiting_price_gives_a_third_email_when_the_list_answers(upgraded: V
     )
 
     assert collect_emails() == [(CHARLIE, "$66"), (JONAS, "$42"), (NOOR, "$33")]
-    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8165", withdrawn_at=None)
+    offers = AnyOffer.objects.filter(merchant="mch_127_0_0_1_8165", withdrawn_at=None)
     assert sorted(offers.values_list("price_usd", flat=True)) == [30, 42, 66]
     assert not Delivery.objects.exists()
     assert not ListWait.objects.exists()
@@ -945,20 +952,31 @@ def test_its_two_waiting_products_give_no_email_while_their_shop_fails(upgraded:
     assert collect_emails() == [(CHARLIE, "$66")]
 
 
+def answer_for_products(shop: Shop, *products: dict[str, Any]) -> None:
+    """Lets the shop answer the request for these products, and no other."""
+    ids = "".join(f",{product['id']}" for product in products)
+
+    def answer(path: str) -> Answer:
+        if path.endswith(ids):
+            return Answer(json.dumps(products).encode(), headers={"X-WP-TotalPages": "1"})
+        return Answer(status=404)
+
+    shop.otherwise = answer
+
+
+def import_list(merchant_id: str, folder: Path, *lines: str) -> None:
+    price_list = folder / "list.csv"
+    price_list.write_text("".join(f"{line}\n" for line in lines))
+    call_command("import_catalogue", merchant_id, str(price_list), stdout=StringIO())
+
+
 @pytest.mark.parametrize("upgraded", ["d84541d0"], indirect=True)
 @pytest.mark.usefixtures("without_pauses")
 def test_its_two_waiting_products_are_online_once_their_shop_answers(upgraded: Values, quayside: Shop) -> None:
-    products = json.dumps([listed_product(702, 54), listed_product(703, 48)]).encode()
-
-    def answer_for_products(path: str) -> Answer:
-        if path.endswith(",702,703"):
-            return Answer(products, headers={"X-WP-TotalPages": "1"})
-        return Answer(status=404)
-
-    quayside.otherwise = answer_for_products
+    answer_for_products(quayside, listed_product(702, 54), listed_product(703, 48))
 
     assert collect_emails() == [(CHARLIE, "$66"), (THABO, "$48")]
-    offers = Offer.objects.filter(merchant="mch_127_0_0_1_8169", withdrawn_at=None)
+    offers = AnyOffer.objects.filter(merchant="mch_127_0_0_1_8169", withdrawn_at=None)
     assert sorted(offers.values_list("price_usd", flat=True)) == [42, 48, 54]
 
 
@@ -966,8 +984,126 @@ def test_its_two_waiting_products_are_online_once_their_shop_answers(upgraded: V
 @pytest.mark.usefixtures("quayside", "without_pauses")
 def test_its_expired_alert_stays_silent_when_a_later_list_meets_it(upgraded: Values, tmp_path: Path) -> None:
     collect_emails()
-    price_list = tmp_path / "prices.csv"
-    price_list.write_text("id,title,price,currency\nB0,Domaine Beldanet Morgon 2022,17.00,USD\n")
-    call_command("import_catalogue", "mch_1902", str(price_list), stdout=StringIO())
+    import_list("mch_1902", tmp_path, "id,title,price,currency", "B0,Domaine Beldanet Morgon 2022,17.00,USD")
 
     assert collect_emails() == [(YUSUF, "$17")]
+
+
+def list_prices(merchant_id: str) -> list[Decimal]:
+    """Returns the price per bottle of each of the merchant's current offers."""
+    offers = AnyOffer.objects.filter(merchant=merchant_id, withdrawn_at=None)
+    return sorted(offers.values_list("price_usd", flat=True))
+
+
+@pytest.mark.parametrize("upgraded", ["0402a33b"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_six_waiting_deliveries_give_two_emails_and_none_of_the_cut_while_its_shop_fails(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 6
+    assert collect_emails() == [(ALICE, "$27"), (CHARLIE, "$66")]
+
+
+@pytest.mark.parametrize("upgraded", ["0402a33b"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_waiting_cut_is_emailed_once_its_shop_answers(upgraded: Values, quayside: Shop) -> None:
+    answer_for_products(quayside, listed_product(802, 30))
+
+    assert collect_emails() == [(ALICE, "$27"), (CHARLIE, "$66"), (THABO, "$30")]
+
+
+@pytest.mark.parametrize("upgraded", ["0402a33b"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_a_webhook_without_a_listed_variation_ends_its_offer_while_the_shop_fails(
+    upgraded: Values, quayside: Shop, settings: Any
+) -> None:
+    settings.SECRET_KEY = dumps.SECRET_KEY
+    shop = "mch_127_0_0_1_8530"
+    offers = AnyOffer.objects.filter(merchant=shop, wine__name__contains="Chinon", withdrawn_at=None)
+    assert sorted(offers.values_list("wine__size_ml", flat=True)) == [750, 1500]
+
+    product = shops.woo_product(
+        id=801,
+        type="variable",
+        name="Domaine Sorvanel Chinon 2021",
+        price="40.00",
+        variations=[811],
+        date_modified_gmt=timezone.now().replace(tzinfo=None).isoformat(),
+    )
+    body = json.dumps(product).encode()
+    headers = {
+        "X-WC-Webhook-Signature": shops.signature(body, SIGNING_SECRET),
+        "X-WC-Webhook-Source": quayside.url("/"),
+    }
+    assert shops.send("woocommerce", body, headers, merchant=shop).status_code == 202
+
+    assert list(offers.values_list("wine__size_ml", "price_usd")) == [(750, 48)]
+
+
+@pytest.mark.parametrize("upgraded", ["0402a33b"], indirect=True)
+@pytest.mark.parametrize(
+    ("merchant_id", "lines", "email", "prices"),
+    [
+        pytest.param(
+            "mch_2002",
+            [
+                "sku,name,pack,price,currency",
+                "A1,Domaine Quervalle Morgon 2022,6,19.00,USD",
+                "A2,Bodega Almenzar Bierzo 2020,12,31.00,USD",
+                "A3,Tenuta Solmarino Etna Rosso 2021,6,37.00,USD",
+            ],
+            (YUSUF, "$19"),
+            [19, 31, 37],
+            id="the answer is one bottle",
+        ),
+        pytest.param(
+            "mch_2003",
+            [
+                "sku,name,pack,price,currency",
+                "U1,Domaine Hestrel Fleurie 2022,1,21.00,USD",
+                "U2,Château Pradelune Pauillac 2016,6,348.00,USD",
+                "U3,Quinta do Ribalvo Bairrada 2018,6,138.00,USD",
+            ],
+            (NOOR, "$21"),
+            [21],
+            id="cases wait without an answer",
+        ),
+        pytest.param(
+            "mch_2004",
+            [
+                "Wine,Type,Bottle price",
+                "Château Lormevigne Margaux 2016,Blle,62.00",
+                "Château Lormevigne Margaux 2016,Magnum,105.00",
+                "Château Lormevigne Margaux 2016,DBt,33.00",
+                "Château Ferrolane Pomerol 2018,Blle,74.00",
+                "Château Ombrecour Fronsac 2019,Blle,29.00",
+            ],
+            (JONAS, "$105"),
+            [29, 62, 74, 105],
+            id="sizes in its own words",
+        ),
+    ],
+)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_a_later_list_is_read_by_its_saved_columns(
+    upgraded: Values, tmp_path: Path, merchant_id: str, lines: list[str], email: tuple[str, str], prices: list[int]
+) -> None:
+    collect_emails()
+    import_list(merchant_id, tmp_path, *lines)
+
+    assert collect_emails() == [email]
+    assert list_prices(merchant_id) == prices
+
+
+@pytest.mark.parametrize("upgraded", ["0402a33b"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_waiting_cases_get_offers_after_the_answer_that_prices_are_for_the_whole_case(upgraded: Values) -> None:
+    collect_emails()
+    assert list_prices("mch_2003") == [26]
+
+    operator = staff(Client(), *RIGHTS)
+    address, columns = open_choice(operator, CatalogueFile.objects.get(pk=7))
+    operator.post(address, columns | {"sheet0-unit": "case"})
+    while run_pending(delayed=True):
+        pass
+
+    assert list_prices("mch_2003") == [23, 26, 58]
+    assert AnyOffer.objects.get(wine__name__contains="Pradelune").price_usd == 58

@@ -11,7 +11,7 @@ from django.db import transaction
 from django.test import Client
 from django.utils import timezone
 
-from jobs.lib.database import execute, fetch_value
+from jobs.lib.database import execute
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_pending
 from pricing.models import SearchWord, Wine, WineAlias, WineDocument
@@ -108,12 +108,6 @@ def test_documents_of_the_previous_release_are_found_and_then_rebuilt() -> None:
         load_schedule()["search-documents"].handler(run)
     assert steps == [(1, 1)]
     assert find(Query("claret")).wine_ids == ["wn_4417", "wn_2"]
-
-
-@pytest.mark.parametrize("query", ["'mont':* & '2016':*", "'=montrose': & '=ch':", "'estephe':*C", "'st':"])
-def test_queries_of_the_previous_release_find_new_documents(query: str) -> None:
-    search_index.rebuild([wine().pk])
-    assert fetch_value("SELECT words @@ %s::tsquery FROM pricing_winedocument", [query])
 
 
 def test_adding_and_changing_a_wine_in_the_admin_publishes_events(admin_client: Client) -> None:

@@ -278,9 +278,8 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column urgent_free_at of pricing_fetchhost. "
-        "This code does not know the column unanswered_since of pricing_pricesource.",
+        # It lacks nothing, and would only warn of columns that were added since.
+        "all tables and columns exist",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
@@ -301,22 +300,22 @@ from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
-WINES = ("wn_bc0ab5e2acef", "wn_6738482b8dcc", "wn_76141a3b1f14")
+WINES = ("wn_54788f50ab06", "wn_88498f8bded1", "wn_4c8c6edf9b00")
 
 def watch():
     Alert.objects.filter(wine__in=WINES).delete()
     now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(46), "currency": "USD"}
     bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
-    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("cortanne")), now=now)
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("almenzar")), now=now)
     wine = Wine.objects.get(pk=WINES[1])
     create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1902")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_2002")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1902")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_2002")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
@@ -330,7 +329,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Daldanet" in email.body for email in mail.outbox)
+    assert not any("Quervalle" in email.body for email in mail.outbox)
 """
 
 
@@ -346,7 +345,7 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     for release in releases:
         code = release.manage("shell", "-v", "0", "-c", "import alerts; print(alerts.__file__)")
         assert Path(code) == release.folder / "alerts/__init__.py", "each release runs its own code"
-    assert run(before, "send(50); finish(); watch(); finish(); send(44)") == ["emails: 66", "emails:"]
+    assert run(before, "send(50); finish(); watch(); finish(); send(44)") == ["emails: 27 66", "emails:"]
     assert run(after, "finish(); send(42); finish()") == ["emails: 44 44", "emails:"]
     before.manage("migrate", "-v", "0")  # as when an old host restarts
     run(before, "send(30)")
