@@ -30,11 +30,12 @@ FROM_100_TO_160 = AT_160._replace(floor=Decimal(100))
 @pytest.mark.parametrize(
     ("alert", "situation", "reason"),
     [
+        pytest.param(AT_160, wine(offer("138.60"), history={90: 198}), "30% below its usual price", id="a sale"),
         pytest.param(
             AT_160, wine(offer("138.60"), history={90: 140}), "down 10% since your last alert", id="nearly usual"
         ),
         pytest.param(
-            NEW_LOW, wine(offer("138.60"), history={90: 200}), "down 10% since your last alert", id="a new low"
+            NEW_LOW, wine(offer("138.60"), history={90: 198}), "down 10% since your last alert", id="lows know no sales"
         ),
     ],
 )

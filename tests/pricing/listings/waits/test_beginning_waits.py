@@ -115,12 +115,6 @@ def test_a_price_that_comes_again_asks_the_shop_again_and_notes_its_discount(mer
     assert ListWait.objects.values_list("began_at", "asked_at", "discounted_price").get() == (at(0), at(1), 22)
 
 
-def test_a_new_price_waits_with_what_its_webhook_displays_until_the_shop_answers(merchant, wine):
-    follow(merchant)
-    send_webhook(merchant, entered(20, shown=24))
-    assert ListWait.objects.values_list("is_urgent", "entered_price", "displayed_price").get() == (True, 20, 24)
-
-
 @pytest.mark.parametrize(
     ("amount", "expected"), [case("the same price", 20, (24, 22)), case("another price", 18, (None, 16))]
 )

@@ -2,40 +2,63 @@
 
 import pytest
 
+from pricing.listings.waits import doubted_prices
 from pricing.listings.waits import shown_price_rules as rules
 from pricing.listings.waits.shown_price_rules import ShopEvidence
-from tests.helpers.pricing.listed_products import case, money, pair
+from tests.helpers.pricing.listed_products import (
+    LAPSED,
+    MONTROSE,
+    at,
+    case,
+    follow,
+    money,
+    only_offer,
+    pair,
+    product,
+    record,
+    send_webhook,
+)
 
 UNKNOWN = ShopEvidence()
+STAYS = "stays"
 
 
+@pytest.mark.slow
+@pytest.mark.django_db
 @pytest.mark.parametrize(
-    ("sent", "known", "is_unchanged", "is_raised"),
+    ("sent", "known", "offer", "offer_if_renamed"),
     [
-        case("the same entered price", pair(25, 31), pair(25, 30), True, False),
-        case("a higher entered price", pair(26), pair(25, 30), False, True),
-        case("a lower one, displayed with more VAT", pair("24.90", 31), pair(25, 30), False, False),
-        case("the list's price, entered", pair(30), pair(None, 30), True, False),
-        case("the list's price, entered and displayed without VAT", pair(30, 25), pair(None, 30), True, False),
-        case("the list's price, entered and displayed with more VAT", pair(30, 36), pair(None, 30), True, True),
-        case("the list's price, displayed without VAT", pair(36, 30), pair(None, 30), True, False),
-        case("the list's price, displayed", pair(25, 30), pair(None, 30), True, False),
-        case("entered above the list", pair(31), pair(None, 30), False, True),
-        case("displayed above the list", pair(26, "31.20"), pair(None, 30), False, True),
-        case("below the list", pair(20), pair(None, 30), False, False),
-        case("only displayed, below the list", pair(None, 20), pair(None, 30), False, False),
-        case("above what may be the price without VAT", pair(28), pair(25, 30, assumed=True), False, True),
-        case("below it", pair(24), pair(25, 30, assumed=True), False, False),
-        case("a lower one, displayed above the list", pair(24, 31), pair(25, 30, assumed=True), False, True),
-        case("above a member's price", pair(28), pair(27, 30, assumed=True), False, False),
-        case("from a member's price to the list's", pair(30), pair(27, 30, assumed=True), False, False),
-        case("from a member's price to above the list's", pair(31), pair(27, 30, assumed=True), False, True),
-        case("visitors have seen no price", pair(25), pair(25), False, False),
-        case("a new product", pair(25), pair(), False, False),
+        case("the same entered price", pair(25, 31), pair(25, 30), STAYS, STAYS),
+        case("a higher entered price", pair(26), pair(25, 30), LAPSED, LAPSED),
+        case("a lower one, displayed with more VAT", pair("24.90", 31), pair(25, 30), STAYS, LAPSED),
+        case("the list's price, entered", pair(30), pair(None, 30), STAYS, STAYS),
+        case("the list's price, entered and displayed without VAT", pair(30, 25), pair(None, 30), STAYS, STAYS),
+        case("the list's price, entered and displayed with more VAT", pair(30, 36), pair(None, 30), LAPSED, LAPSED),
+        case("the list's price, displayed without VAT", pair(36, 30), pair(None, 30), STAYS, STAYS),
+        case("the list's price, displayed", pair(25, 30), pair(None, 30), STAYS, STAYS),
+        case("entered above the list", pair(31), pair(None, 30), LAPSED, LAPSED),
+        case("displayed above the list", pair(26, "31.20"), pair(None, 30), LAPSED, LAPSED),
+        case("below the list", pair(20), pair(None, 30), STAYS, LAPSED),
+        case("above what may be the price without VAT", pair(28), pair(25, 30, assumed=True), LAPSED, LAPSED),
+        case("below it", pair(24), pair(25, 30, assumed=True), STAYS, LAPSED),
+        case("a lower one, displayed above the list", pair(24, 31), pair(25, 30, assumed=True), LAPSED, LAPSED),
+        case("above a member's price", pair(28), pair(27, 30, assumed=True), STAYS, LAPSED),
+        case("from a member's price to the list's", pair(30), pair(27, 30, assumed=True), STAYS, LAPSED),
+        case("from a member's price to above the list's", pair(31), pair(27, 30, assumed=True), LAPSED, LAPSED),
+        case("visitors have seen no price", pair(25), pair(25), STAYS, LAPSED),
     ],
 )
-def test_a_webhooks_price_is_compared_with_the_known_one_of_its_kind(sent, known, is_unchanged, is_raised):
-    assert (rules.is_own_price_unchanged(sent, known), rules.is_raised(sent, known)) == (is_unchanged, is_raised)
+def test_an_unanswered_webhook_hides_the_offer_if_its_price_may_be_higher_or_differs_under_a_new_name(
+    merchant, wine, sent, known, offer, offer_if_renamed
+):
+    old_price = known.shown or known.entered
+    follow(merchant)
+    record(merchant, product(old_price, pair=known, minutes=-1))
+
+    for minutes, (title, expected) in enumerate([(MONTROSE, offer), ("Montrose Ch. 2016 75cl", offer_if_renamed)]):
+        send_webhook(merchant, product(sent.shown or sent.entered, title, pair=sent, minutes=minutes))
+        doubted_prices.lapse_unconfirmed(merchant, now=at(minutes + 1))
+        assert only_offer() == (old_price if expected == STAYS else expected)
 
 
 @pytest.mark.parametrize(

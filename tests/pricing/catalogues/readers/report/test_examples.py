@@ -95,9 +95,10 @@ def test_an_unused_column_has_amounts_if_most_of_its_cells_are(cells, has_amount
     assert report(lines(with_columns(f"Extra: {cells}"))).columns[-1].has_amounts is has_amounts
 
 
-def test_a_column_gets_a_question_about_another_reading_beside_its_first_one():
-    questions = report(lines("Vintage;Offer;Price | 2019;Hollin Barolo (OWC 6);70")).questions
-    assert [each.partition("?")[0] for each in questions] == [
-        "Is “Offer” the wine name",
-        "Is “Price” the price of one bottle or of the whole case, in a row with “Hollin Barolo (OWC 6)”",
-    ]
+def test_a_doubt_about_the_name_column_does_not_hide_the_question_that_its_cases_wait_for():
+    """Otherwise an operator would confirm the name, and not learn why the case still has no offer."""
+    [about_name] = report(lines("Vintage;Offer;Price | 2019;Hollin Barolo;70")).questions
+    with_case = report(lines("Vintage;Offer;Price | 2019;Hollin Barolo (OWC 6);70"))
+    first, second = with_case.questions
+    assert first.partition("?")[0] == about_name.partition("?")[0]
+    assert second.startswith(with_case.unit_question.text)
