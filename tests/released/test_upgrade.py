@@ -476,7 +476,7 @@ def test_its_alerts_remember_what_they_have_reported_and_go_on(upgraded: Values,
             "/cellar/diary",
             ["Do not buy again.", "I liked it more than Dana.", "Too much oak", "cedar and plums"],
         ),
-        (ALICE, "/cellar/bottles/21", ["Decant it.", "cedar and plums"]),
+        (ALICE, "/cellar/wines/bottle/21", ["Decant it.", "cedar and plums"]),
         (PERSON, "/purchases/1", ["Barolo Bricco Alto 2019 (Magnum", "$175.00"]),
     ],
 )
@@ -591,9 +591,9 @@ def test_its_alerts_of_each_kind_remember_what_they_have_reported_and_go_on(
         (ALICE, "/alerts", ["falcorosso barolo or barbaresco -riserva", "Snoozed until"]),
         (CHARLIE, "/alerts", ["Weingut Ostrau Blaufränkisch", "No prices from 127.0.0.1", "10% less", "New low"]),
         (ALICE, "/cellar/diary", ["Needs time", "4.5 stars", "With friends", "Liked", "Didn’t like", "Flawed bottle"]),
-        (PERSON, "/cellar/bottles/22", ["No shop price", "Matched to"]),
-        (PERSON, "/cellar/bottles/24", ["91/100"]),
-        (PERSON, "/cellar/bottles/27", ["Alice", "Needs time"]),
+        (PERSON, "/cellar/wines/bottle/22", ["No shop price", "Matched to"]),
+        (PERSON, "/cellar/wines/bottle/24", ["91/100"]),
+        (PERSON, "/cellar/wines/bottle/27", ["Alice", "Needs time"]),
     ],
 )
 def test_its_people_find_their_alerts_bottles_and_likes(
@@ -756,7 +756,7 @@ def test_its_backfills_keep_the_wines_of_listings_and_what_owners_have_chosen(up
 
 @pytest.mark.parametrize("upgraded", ["fd18c854"], indirect=True)
 def test_its_people_find_the_prices_of_their_pasted_pages(upgraded: Values) -> None:
-    assert "$64.00" in signed_in(PERSON).get("/cellar/bottles/27", follow=True).text
+    assert "$64.00" in signed_in(PERSON).get("/cellar/wines/bottle/27", follow=True).text
     for alert_id, price in ((86, "$54.00"), (87, "$90.00")):
         alert = Alert.objects.get(pk=alert_id)
         assert price in signed_in(alert.user.email).get(f"/wines/{alert.wine_id}").text
@@ -784,7 +784,7 @@ def test_its_backfills_keep_a_chosen_wine_a_removed_match_and_the_wines_of_its_s
 
 @pytest.mark.parametrize("upgraded", ["ae1b4f3a"], indirect=True)
 def test_its_pasted_pages_keep_their_prices_beside_a_longer_title_a_stock_and_a_charge(upgraded: Values) -> None:
-    assert "$68.00" in signed_in(PERSON).get("/cellar/bottles/23", follow=True).text
+    assert "$68.00" in signed_in(PERSON).get("/cellar/wines/bottle/23", follow=True).text
     for alert_id, price in ((86, "$42.00"), (87, "$31.00")):
         alert = Alert.objects.get(pk=alert_id)
         assert price in signed_in(alert.user.email).get(f"/wines/{alert.wine_id}").text

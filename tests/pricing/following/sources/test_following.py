@@ -463,7 +463,7 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
 @pytest.mark.slow
 def test_shops_are_checked_on_a_site_with_its_own_hooks(open_shop: OpenShop, settings: Any) -> None:
     source = follow(open_shop())
-    settings.HOOKS = "tests.released.df7fc0de.own_hooks"
+    settings.HOOKS = "tests.helpers.jobs.routes"  # a module without any of the site's hooks
     PriceSource.objects.update(due_at=timezone.now(), succeeded_at=None)
     FetchHost.objects.update(free_at=timezone.now() - timedelta(days=1), next_start_at=timezone.now())
     run_schedule()
