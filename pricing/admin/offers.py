@@ -1,22 +1,21 @@
-"""Shows offers to operators: those on plain terms and the others, each with a permission of its own."""
+"""Shows offers to operators."""
 
 from django.contrib import admin
+from django.http import HttpRequest
 
 from jobs.admin.base import ReadOnlyAdmin
-from pricing.models import Offer, SpecialOffer
+from pricing.models import AnyOffer
 
 
-@admin.register(Offer)
+@admin.register(AnyOffer)
 class OfferAdmin(ReadOnlyAdmin):
     list_display = (
-        *("wine", "merchant", "price_usd", "native_price", "native_currency"),
+        *("wine", "merchant", "terms", "price_usd", "native_price", "native_currency", "case_price"),
         *("occurred_at", "seen_at", "withdrawn_at"),
     )
     list_filter = ("merchant",)
     list_select_related = ("wine", "merchant")
     search_fields = ("wine__id", "wine__name")
 
-
-@admin.register(SpecialOffer)
-class SpecialOfferAdmin(OfferAdmin):
-    list_display = ("wine", "merchant", "terms", *OfferAdmin.list_display[2:], "case_price")  # type: ignore[assignment]
+    def has_view_permission(self, request: HttpRequest, obj: AnyOffer | None = None) -> bool:
+        return request.user.has_perm("pricing.view_offer")

@@ -35,7 +35,7 @@ from pricing.price_rules import PRICE_FIELDS, PriceObservation
 
 INSTANT = timedelta(microseconds=1)
 # What a correction's record keeps of an offer.
-OFFER_FIELDS = [field for field in AnyOffer._meta.concrete_fields if field.name != "id_in_partition"]
+OFFER_FIELDS = [field for field in AnyOffer._meta.concrete_fields if not field.primary_key]
 
 
 class ShopKey(NamedTuple):

@@ -3,7 +3,7 @@
 from datetime import UTC
 
 from django.db import models
-from django.db.models import Func, Q, Value
+from django.db.models import Q
 from django.db.models.functions import Now, TruncMinute
 
 from pricing.models.fields import (
@@ -16,14 +16,35 @@ from pricing.models.fields import (
     terms_field,
 )
 from pricing.models.offer_details import OfferDetails
+from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
-NEXT_OFFER_ID = Func(Value("pricing_offer_id_seq"), function="nextval", output_field=models.BigIntegerField())
+# Remove after 0.15.0: staff keep these for the two pages of offers in 0.14.0.
+UNUSED_PERMISSIONS = (
+    ("add_offer", "Unused (add offer)"),
+    ("change_offer", "Unused (change offer)"),
+    ("delete_offer", "Unused (delete offer)"),
+    ("add_specialoffer", "Unused (add special offer)"),
+    ("change_specialoffer", "Unused (change special offer)"),
+    ("delete_specialoffer", "Unused (delete special offer)"),
+    ("view_specialoffer", "Unused (view special offer)"),
+)
 
 
-class BaseOffer(OfferDetails):
-    """The fields that AnyOffer shares with the models of its partitions."""
+# Remove after 0.15.0: 0.14.0 reads the table's partitions, pricing_offer and pricing_specialoffer, and its doctor looks
+# for their own constraints. They have the foreign keys and the primary keys, and draw their IDs from one sequence.
+class AnyOffer(OfferDetails):
+    """A merchant's current price of a bottle of a wine on one set of terms, and the source of truth for it.
 
+    `occurred_at` is the merchant's time. An older price never replaces a newer one; it only enters the history.
+    """
+
+    wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="all_offers", db_index=False)
+    merchant = models.ForeignKey(
+        "pricing.Merchant", on_delete=models.PROTECT, related_name="all_offers", db_index=False
+    )
+    terms = terms_field()
+    case_price = native_price_field(CASE_PRICE)
     price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS)
     occurred_at = models.DateTimeField(help_text="The time of the price, according to the merchant.")
     event_id = models.TextField(help_text="The event that announced this price.")
@@ -42,30 +63,18 @@ class BaseOffer(OfferDetails):
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
 
     class Meta:
-        abstract = True
-
-
-class AnyOffer(BaseOffer):
-    """A merchant's current price of a bottle of a wine on one set of terms, and the source of truth for it.
-
-    `occurred_at` is the merchant's time. An older price never replaces a newer one; it only enters the history.
-    The table is partitioned by `terms`. Foreign keys, checks and further indexes are those of offer_partitions.py.
-    """
-
-    pk = models.CompositePrimaryKey("wine", "merchant", "terms")
-    wine = models.ForeignKey(
-        "pricing.Wine", on_delete=models.DO_NOTHING, related_name="all_offers", db_constraint=False, db_index=False
-    )
-    merchant = models.ForeignKey(
-        "pricing.Merchant", on_delete=models.DO_NOTHING, related_name="all_offers", db_constraint=False, db_index=False
-    )
-    terms = terms_field()
-    case_price = native_price_field(CASE_PRICE)
-    # No key: offers in different partitions can have the same number. One that moves to the other needs a new one.
-    id_in_partition = models.BigIntegerField(db_column="id", db_default=NEXT_OFFER_ID, editable=False)
-
-    class Meta:
-        default_permissions = ()  # the admin shows the partitions
+        verbose_name = "offer"
+        default_permissions = ()
+        permissions = (("view_offer", "Can view offer"), *UNUSED_PERMISSIONS)
+        constraints = (
+            models.UniqueConstraint(name="pricing_anyoffer_key", fields=["wine", "merchant", "terms"]),
+            models.CheckConstraint(name="pricing_anyoffer_price", condition=Q(price_usd__gt=0)),
+            models.CheckConstraint(
+                name="pricing_anyoffer_terms", condition=Q(terms=PLAIN) | Q(terms__regex=KEY_PATTERN)
+            ),
+            native_price_constraint("pricing_anyoffer_native"),
+            tax_constraint("pricing_anyoffer_tax"),
+        )
 
     def __str__(self) -> str:
         terms = f" ({self.terms})" if self.terms else ""

@@ -15,7 +15,7 @@ from alerts import scheduled_jobs, services
 from alerts.models import Alert, Decision, Notification
 from alerts.services import AlertRequest
 from jobs.models import LoggedMessage
-from pricing.models import Offer, Wine
+from pricing.models import AnyOffer, Wine
 from tests.helpers.cast import NOW, alert, merchant, person, price, wine
 from tests.helpers.time_limits import WAIT_TIMEOUT
 
@@ -325,7 +325,7 @@ def test_creating_does_not_wait_for_readers_of_the_wine_nor_block_new_offers() -
         done = threading.Event()
 
         def offer() -> None:
-            Offer.objects.create(
+            AnyOffer.objects.create(
                 merchant=seller, wine=bottle, price_usd=Decimal(1), occurred_at=NOW, seen_at=NOW, event_id="evt_1"
             )
             done.set()

@@ -24,7 +24,7 @@ from jobs.subscriptions import External, load_routes
 from jobs.worker.process.draining import drain
 from pricing.events import PRICE_CHANGED
 from pricing.feeds.credentials import create_key
-from pricing.models import Offer, PriceHistory
+from pricing.models import AnyOffer, PriceHistory
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.faults import mail_server
@@ -109,7 +109,7 @@ def test_intake_dies_at_every_point(wines: tuple[int, ...]) -> None:
     everything = count, count, count * subscribed
 
     def all_or_nothing() -> None:
-        counts = Offer.objects.count(), LoggedMessage.objects.count(), Delivery.objects.count()
+        counts = AnyOffer.objects.count(), LoggedMessage.objects.count(), Delivery.objects.count()
         assert counts in {(0, 0, 0), everything}, counts
 
     def retry() -> None:
@@ -117,7 +117,7 @@ def test_intake_dies_at_every_point(wines: tuple[int, ...]) -> None:
         assert answer.status_code == 202, answer.content
 
     def check_end(where: str) -> None:
-        counts = Offer.objects.count(), LoggedMessage.objects.count(), Delivery.objects.count()
+        counts = AnyOffer.objects.count(), LoggedMessage.objects.count(), Delivery.objects.count()
         assert counts == everything, (where, counts)
 
     sweep(act=lambda _: post(), check_after_crash=all_or_nothing, recover=retry, check_end=check_end)

@@ -51,7 +51,6 @@ EXEMPT = {
     "command prometheus_rules": "only reads",
     "command migrate": "Django's, each migration in its transaction; with a limit for locks (test_migrate.py)",
     "command makemigrations": "writes files only",
-    "command dumpdata": "only reads",
     "command loaddata": "Django's, in one transaction (tests/winecellar/deployment/test_dumpdata.py)",
     "command make_roles": "says all of it each time, in one transaction (tests/winecellar/deployment/test_roles.py)",
     "command list_feed_keys": "only reads",

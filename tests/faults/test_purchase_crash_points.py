@@ -23,7 +23,7 @@ from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.subscriptions import External, load_routes
 from jobs.worker.process.draining import drain
 from pricing.listings.recording import record_prices
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from pricing.names.listed import ListedPrice, read_listing
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
@@ -276,7 +276,7 @@ def test_a_feed_with_a_number_of_bottles_dies_at_every_point(provider: PaymentSe
 
     def offered() -> list[tuple[str, int]]:
         bottles = StockItem.objects.values_list("on_hand", flat=True)
-        return [(str(offer.price_usd), on_hand) for offer, on_hand in zip(Offer.objects.all(), bottles, strict=True)]
+        return [(str(offer.price_usd), on_hand) for offer, on_hand in zip(AnyOffer.objects.all(), bottles, strict=True)]
 
     def together() -> None:
         assert offered() in ([], [("154.00", 5)], [("171.00", 2)])

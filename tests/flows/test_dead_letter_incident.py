@@ -18,7 +18,7 @@ from jobs.incidents import monitor
 from jobs.models import DeadLetter, Delivery, Incident
 from jobs.models.dead_letters import AuditEntry, DeadLetterDecision, Redrive
 from jobs.testing import run_pending
-from pricing.models import Offer, PriceHistory, Wine
+from pricing.models import AnyOffer, PriceHistory, Wine
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import alert, merchant
@@ -126,7 +126,7 @@ def test_the_dead_letters_of_a_broken_feed_are_detected_diagnosed_decided_and_re
 
 def test_after_a_discard_the_merchant_need_not_send_the_price_again(malformed: list[str]) -> None:
     services.discard(selection=HISTORY, now=timezone.now(), **ON_CALL)
-    offer = Offer.objects.get(event_id=malformed[0])
+    offer = AnyOffer.objects.get(event_id=malformed[0])
     for price, verdict, recorded in ((offer.price_usd, "unchanged", []), (Decimal("149.00"), "applied", [149])):
         sent = PriceObservation.of(offer.wine_id, price, "USD", timezone.now())
         [result] = record_observations(merchant=offer.merchant, observations=[sent], attributes={}, now=timezone.now())
@@ -229,14 +229,14 @@ def test_dead_letters_older_than_the_ledger_need_a_confirmation(malformed: list[
 
 
 def test_superseded_dead_letters_are_counted_and_can_be_discarded(malformed: list[str]) -> None:
-    Offer.objects.filter(wine="wn_7020").update(occurred_at=timezone.now(), event_id="evt_newer")
+    AnyOffer.objects.filter(wine="wn_7020").update(occurred_at=timezone.now(), event_id="evt_newer")
     chosen = Selection(ids=tuple(DeadLetter.objects.filter(event_id__in=malformed[20:22]).values_list("pk", flat=True)))
     assert dry_run.check_selection(chosen, kind=DeadLetterDecision.READAPT, now=timezone.now()).superseded == 1
     done = services.discard_superseded(selection=chosen, now=timezone.now(), **ON_CALL)
     assert (len(done.ids), done.left_out) == (1, 1)
     assert DeadLetter.objects.get(event_id=malformed[20]).decision == DeadLetterDecision.SUPERSEDED
     assert DeadLetter.objects.get(event_id=malformed[21]).decision == ""
-    Offer.objects.filter(wine="wn_7021").update(occurred_at=timezone.now(), event_id="evt_newer")
+    AnyOffer.objects.filter(wine="wn_7021").update(occurred_at=timezone.now(), event_id="evt_newer")
     run = finish(
         services.redrive(selection=chosen, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
     )
@@ -246,7 +246,7 @@ def test_superseded_dead_letters_are_counted_and_can_be_discarded(malformed: lis
 def test_discarding_superseded_dead_letters_of_a_filter_without_dead_letters_changes_no_others(
     malformed: list[str],
 ) -> None:
-    Offer.objects.update(occurred_at=timezone.now(), event_id="evt_newer")
+    AnyOffer.objects.update(occurred_at=timezone.now(), event_id="evt_newer")
     done = services.discard_superseded(selection=Selection(origin="mch_other"), now=timezone.now(), **ON_CALL)
     assert done.ids == []
     assert not DeadLetter.objects.exclude(decision="").exists()

@@ -10,7 +10,7 @@ from alerts.models import Alert, Notification
 from jobs.event_history.selectors import load_event_history
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.testing import run_pending
-from pricing.models import Offer, PriceHistory
+from pricing.models import AnyOffer, PriceHistory
 from tests.helpers.cast import alert, person, wine
 from tests.helpers.feeds.merchant import Shop
 from tests.helpers.subscribers import find_subscribers
@@ -139,7 +139,7 @@ def test_a_late_price_is_history_only() -> None:
     answer = shop.ask("150.00", minute=5)
     run_pending()
     assert answer["results"][0]["applied"] is False
-    assert str(Offer.objects.get().price_usd) == "189.00"
+    assert str(AnyOffer.objects.get().price_usd) == "189.00"
     late = PriceHistory.objects.get(late=True)
     assert str(late.price_usd) == "150.00"
     assert not mail.outbox
@@ -155,7 +155,7 @@ def test_six_prices_in_every_merchants_order_end_in_the_same_current_price() -> 
         for minute in order:
             shop.ask(prices[minute], minute=minute, wine_id=bottle.pk)
         run_pending()
-        assert str(Offer.objects.get(wine=bottle).price_usd) == "165.00"
+        assert str(AnyOffer.objects.get(wine=bottle).price_usd) == "165.00"
         by_time = PriceHistory.objects.filter(wine=bottle).order_by("observed_at").values_list("price_usd", flat=True)
         assert [str(p) for p in by_time] == prices
 
@@ -181,5 +181,5 @@ def test_a_batch_with_one_bad_item_writes_nothing() -> None:
     answer = shop.post(good, {**good, "price": "0"})
     assert answer.status_code == 422
     assert answer.json()["error"]["field"] == "observations[1].price"
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
     assert not LoggedMessage.objects.exists()

@@ -21,7 +21,7 @@ from alerts.deliver.email.unsubscribe import Scope, make_token, request_for
 from alerts.models import Alert, Channel, ChannelDelivery, Digest, DigestWeek, EmailPreference, PendingAlert
 from jobs.incidents.emails import incident_reference
 from jobs.models import Incident
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.accounts import PASSWORD, link_in, mail_to, with_password
 from tests.helpers.alerts.digests import fell, make, watcher
 from tests.helpers.alerts.telegram import TOKEN, sends
@@ -127,7 +127,7 @@ def account_email(name: str) -> tuple[int, str]:
 
 
 def summary(name: str) -> tuple[int, str]:
-    if not Offer.objects.exists():
+    if not AnyOffer.objects.exists():
         fell()
     DigestWeek.objects.all().delete()
     watcher(name)

@@ -25,7 +25,7 @@ from jobs.testing import run_pending
 from pricing.catalogues import importer
 from pricing.following.sources.services import check_now
 from pricing.history.rebuilding import compare_with_log
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.flows.watched_site import DAY, HOUR, MINUTE, ShippedSite, site
 from tests.helpers import cast
 from tests.helpers.catalogues.stages import OneAfterTheOther
@@ -200,7 +200,7 @@ class Story:
         keep_only(site, REAL_JOBS)
         site.runs, site.pace = Inline(), 0
         shop.follow()
-        wine = Offer.objects.get().wine
+        wine = AnyOffer.objects.get().wine
         bottle(wine)
         EmailPreference.objects.create(user=cast.person("bob"), frequency=EmailPreference.Frequency.DAILY)
         for name in ("alice", "bob"):

@@ -12,7 +12,7 @@ from alerts.models import Alert
 from jobs.outbox import publish
 from pricing.events import PriceChanged
 from pricing.listings.identifying.wines import describe
-from pricing.models import Merchant, Offer, Wine
+from pricing.models import AnyOffer, Merchant, Wine
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
 
@@ -83,7 +83,7 @@ def price(
 ) -> PriceChanged:
     """Writes an offer and publishes its event in one transaction, as the feed does."""
     seller, bottle = at or merchant(), of or wine()
-    before = Offer.objects.filter(merchant=seller, wine=bottle).first()
+    before = AnyOffer.objects.filter(merchant=seller, wine=bottle, terms="").first()
     event = PriceChanged(
         event_id=_mint(),
         wine_id=bottle.pk,
@@ -96,9 +96,10 @@ def price(
     )
     with transaction.atomic():
         Wine.objects.select_for_update(no_key=True).get(pk=bottle.pk)
-        Offer.objects.update_or_create(
+        AnyOffer.objects.update_or_create(
             merchant=seller,
             wine=bottle,
+            terms="",
             defaults={
                 "price_usd": event.new_price_usd,
                 "occurred_at": event.occurred_at,

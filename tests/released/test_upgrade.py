@@ -103,6 +103,7 @@ DISCARDED = {
     "alerts_alertmatch.event_id": "the event of that news, which is checked again with the offers of now",
     "alerts_alertmatch.merchant_id": "the merchant of that event",
     "alerts_alertmatch.merchant_name": "a copy of a merchant's name, which nothing shows",
+    "pricing_specialoffer.id": "nothing refers to it, and an offer gets a new one if a plain offer has the same",
 }
 SIGNING_SECRET = "made-up-secret-of-the-sample-shops"
 
@@ -207,7 +208,7 @@ def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, re
     load_schedule()["match-listings"].handler(run)
     assert names <= set(Wine.objects.values_list("pk", "name"))
     assert matched <= set(Listing.objects.values_list("pk", "wine"))
-    assert Listing.objects.filter(pk__in=waiting, wine__offers__merchant=F("merchant")).count() == len(waiting)
+    assert Listing.objects.filter(pk__in=waiting, wine__all_offers__merchant=F("merchant")).count() == len(waiting)
     assert not Listing.objects.filter(pk__in=held).exclude(wine=None).exists()
     assert not Wine.objects.filter(keys_version=0).exists()
 

@@ -28,7 +28,7 @@ from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.external import consumer as external_consumer
 from jobs.worker.external import executor as external_executor
 from jobs.worker.process.draining import drain
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.alerts.outage import let_pass, wait_for_end
 from tests.helpers.cast import alert, merchant, price, wine
 from tests.helpers.pages.html import Page
@@ -218,13 +218,13 @@ def test_a_price_that_came_down_again_is_sent_although_it_replaces_a_further_dro
 def test_a_wine_that_sold_out_is_not_announced(outage: Any, kind: str) -> None:
     price("200.00")
     if kind == "back":
-        Offer.objects.update(withdrawn_at=timezone.now())
+        AnyOffer.objects.update(withdrawn_at=timezone.now())
     drain()
     price_alert = alert("160.00" if kind == "threshold" else None, kind=kind)
     price("154.00", minutes=1)
-    Offer.objects.update(withdrawn_at=None)
+    AnyOffer.objects.update(withdrawn_at=None)
     drain()
-    Offer.objects.update(withdrawn_at=timezone.now())
+    AnyOffer.objects.update(withdrawn_at=timezone.now())
     outage()
     assert not mail.outbox
     assert "Email not sent. It was no longer on offer by then." in log_of(price_alert)

@@ -11,7 +11,7 @@ from django.db import transaction
 
 from alerts.deliver.digest.generate import make_digests
 from alerts.models import Alert
-from pricing.models import Offer, PriceHistory
+from pricing.models import AnyOffer, PriceHistory
 from tests.helpers.cast import alert, merchant, wine
 
 SLOT = datetime(2026, 3, 16, 8, 0, tzinfo=UTC)  # a Monday
@@ -56,7 +56,7 @@ def fell(number: str = "4417", *, before: str = "200.00", now: str = "164.00", d
             PriceHistory(wine=bottle, merchant_id=seller.pk, price_usd=now, observed_at=at, event_id="e2"),
         ]
     )
-    Offer.objects.create(
+    AnyOffer.objects.create(
         wine=bottle, merchant=seller, price_usd=now, occurred_at=at, event_id="e2", updated_at=at, seen_at=at
     )
 

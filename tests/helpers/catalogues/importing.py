@@ -8,7 +8,7 @@ from django.db import connection
 
 from pricing.catalogues import files, importer
 from pricing.catalogues.staging import PREFIX
-from pricing.models import CatalogueFile, CatalogueSettings, Merchant, Offer
+from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 
@@ -66,7 +66,7 @@ def counts(file: CatalogueFile) -> dict[str, int]:
 
 def prices() -> dict[str, str]:
     """Returns the current offers in dollars."""
-    offered = Offer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
+    offered = AnyOffer.objects.filter(terms="", withdrawn_at__isnull=True).order_by("wine_id")
     return {offer.wine_id: str(offer.price_usd) for offer in offered}
 
 

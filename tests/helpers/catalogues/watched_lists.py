@@ -3,7 +3,7 @@
 from django.core import mail
 
 from jobs.testing import run_pending
-from pricing.models import Listing, Merchant, Offer, Wine
+from pricing.models import AnyOffer, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv, taken
 
@@ -21,7 +21,7 @@ def send(shop, *rows, day=0, head=HEAD, **how):
 
 
 def prices_of(wine_id):
-    return sorted(int(offer.price_usd) for offer in Offer.objects.filter(wine=wine_id, withdrawn_at=None))
+    return sorted(int(offer.price_usd) for offer in AnyOffer.objects.filter(terms="", wine=wine_id, withdrawn_at=None))
 
 
 def create_alert(wine_id, target):

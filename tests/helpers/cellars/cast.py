@@ -11,7 +11,7 @@ from django.db import transaction
 
 from jobs.errors import LockLostError
 from jobs.messages import new_event_id
-from pricing.models import Merchant, Offer, PriceHistory, Wine
+from pricing.models import AnyOffer, Merchant, PriceHistory, Wine
 from tests.helpers.cast import merchant, person, wine
 from winecellar.cellars.bottles.keys import new_key
 from winecellar.cellars.models import Bottle, Cellar, Valuation
@@ -49,9 +49,10 @@ def offered(
     at = SLOT - timedelta(hours=hours)
     event = new_event_id()
     history(price, of=wanted, by=seller, hours=hours)
-    Offer.objects.update_or_create(
+    AnyOffer.objects.update_or_create(
         merchant=seller,
         wine=wanted,
+        terms="",
         defaults={
             "price_usd": Decimal(price),
             "occurred_at": at,

@@ -14,7 +14,7 @@ from jobs.testing import run_pending
 from pricing.corrections import services
 from pricing.history import daily_store, rebuilding
 from pricing.listings.recording import record_prices
-from pricing.models import DailyPrice, Listing, Offer, PriceHistory
+from pricing.models import AnyOffer, DailyPrice, Listing, PriceHistory
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers import cast
 
@@ -62,7 +62,7 @@ def work():
 
 def offers(wine_id):
     """Returns each shop's price, or None if it is out of stock."""
-    rows = Offer.objects.filter(wine=wine_id)
+    rows = AnyOffer.objects.filter(wine=wine_id, terms="")
     return {row.merchant_id.removeprefix("mch_"): None if row.withdrawn_at else row.price_usd for row in rows}
 
 
@@ -84,7 +84,11 @@ def subjects():
 def everything():
     """Returns what an undo must restore."""
     return (
-        list(Offer.objects.order_by("wine", "merchant").values(*(f.attname for f in Offer._meta.fields[1:]))),
+        list(
+            AnyOffer.objects.filter(terms="")
+            .order_by("wine", "merchant")
+            .values(*(f.attname for f in AnyOffer._meta.fields[1:]))
+        ),
         list(Listing.objects.order_by("pk").values()),
         list(DailyPrice.objects.order_by("wine", "day").values("wine", "day", "low", "close", "offers")),
     )

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter
 from pricing.feeds import credentials
-from pricing.models import FeedAnswer, HeldPrice, Merchant, Offer, RawBody
+from pricing.models import AnyOffer, FeedAnswer, HeldPrice, Merchant, RawBody
 from tests.helpers import cast
 from tests.helpers.feeds import openapi_checks
 from tests.helpers.feeds.server import Server
@@ -79,7 +79,7 @@ def observation(price: Any = "189.00", **fields: Any) -> dict[str, Any]:
 
 
 def nothing_written() -> bool:
-    stored = any(model.objects.exists() for model in (Offer, HeldPrice, FeedAnswer, RawBody, DeadLetter))
+    stored = any(model.objects.exists() for model in (AnyOffer, HeldPrice, FeedAnswer, RawBody, DeadLetter))
     return not stored and published() == []
 
 

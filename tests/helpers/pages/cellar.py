@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from jobs.messages import new_event_id
 from pricing.history import daily_store, reduction_store
-from pricing.models import Arrival, Availability, Merchant, Offer, PriceHistory, Wine
+from pricing.models import AnyOffer, Arrival, Availability, Merchant, PriceHistory, Wine
 from pricing.search import index as search_index
 from tests.helpers.cast import merchant, wine
 
@@ -31,24 +31,24 @@ def asked(price: str, *, days: float, by: Merchant, of: Wine, late: bool = False
     )
 
 
-def offered(price: str, *, days: float, by: Merchant, of: Wine) -> Offer:
+def offered(price: str, *, days: float, by: Merchant, of: Wine) -> AnyOffer:
     """What a merchant asks since then, in the books and in the history."""
     asked(price, days=days, by=by, of=of)
     at = days_ago(days)
-    return Offer.objects.create(
+    return AnyOffer.objects.create(
         merchant=by, wine=of, price_usd=Decimal(price), occurred_at=at, seen_at=timezone.now(), event_id=new_event_id()
     )
 
 
-def arrived(price: str, *, days: float, by: Merchant, of: Wine) -> Offer:
+def arrived(price: str, *, days: float, by: Merchant, of: Wine) -> AnyOffer:
     """The same for a wine that the merchant has newly put on sale."""
     Arrival.objects.create(wine=of, merchant=by, arrived_at=days_ago(days))
     return offered(price, days=days, by=by, of=of)
 
 
-def left(merchant_number: str, *, days: float) -> Offer:
+def left(merchant_number: str, *, days: float) -> AnyOffer:
     """The merchant has not offered Montrose since then, in the offers and in the history."""
-    offer = Offer.objects.get(wine=wine(), merchant=merchant(merchant_number))
+    offer = AnyOffer.objects.get(wine=wine(), merchant=merchant(merchant_number))
     offer.withdrawn_at = days_ago(days)
     offer.save(update_fields=["withdrawn_at"])
     Availability.objects.create(
@@ -57,7 +57,7 @@ def left(merchant_number: str, *, days: float) -> Offer:
     return offer
 
 
-def came_back(offer: Offer, *, days: float) -> None:
+def came_back(offer: AnyOffer, *, days: float) -> None:
     """At the price it had."""
     offer.withdrawn_at, offer.occurred_at = None, days_ago(days)
     offer.save(update_fields=["withdrawn_at", "occurred_at"])
@@ -97,5 +97,5 @@ def fill_cellar() -> None:
     asked("9.00", days=15, by=x, of=montrose, late=True)
     offered("160.00", days=3, by=x, of=montrose)
     offered("168.00", days=10, by=y, of=montrose)
-    assert not bandol.offers.exists()
+    assert not bandol.all_offers.exists()
     project()

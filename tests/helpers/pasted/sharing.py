@@ -1,7 +1,7 @@
 """Decides about the host of a pasted page, and reads who sees its prices."""
 
 from pricing.following.pasted import hosts
-from pricing.models import Offer, PageHost
+from pricing.models import AnyOffer, PageHost
 from tests.helpers.pasted.user import work
 
 MONTROSE = "Château Montrose 2016"
@@ -13,7 +13,7 @@ def trust():
 
 
 def public_prices():
-    offers = Offer.objects.filter(wine__visibility="public", withdrawn_at=None).order_by("price_usd")
+    offers = AnyOffer.objects.filter(terms="", wine__visibility="public", withdrawn_at=None).order_by("price_usd")
     return list(offers.values_list("price_usd", flat=True))
 
 

@@ -9,7 +9,7 @@ from unittest import mock
 from jobs import testing
 from jobs.messages import Message, dumps
 from pricing.currencies import rate_loading
-from pricing.models import Merchant, Offer, Wine
+from pricing.models import AnyOffer, Merchant, Wine
 from pricing.money.rates import PublishedRate
 from pricing.money.reference_rates import reference_rates
 from pricing.price_rules import PriceObservation
@@ -32,8 +32,8 @@ def as_an_older_release() -> AbstractContextManager[Any]:
     return mock.patch.dict(reference_rates(), clear=True)
 
 
-def make_offer(merchant: Merchant, wine: Wine, price: str = "189.00", at: datetime = NOW) -> Offer:
-    return Offer.objects.create(
+def make_offer(merchant: Merchant, wine: Wine, price: str = "189.00", at: datetime = NOW) -> AnyOffer:
+    return AnyOffer.objects.create(
         merchant=merchant, wine=wine, price_usd=Decimal(price), occurred_at=at, seen_at=at, event_id="evt_first"
     )
 

@@ -9,7 +9,7 @@ from django.utils import timezone
 from jobs.models import Delivery
 from jobs.worker.process.draining import drain
 from pricing.following.sources import services
-from pricing.models import FetchHost, Offer, PriceSource
+from pricing.models import AnyOffer, FetchHost, PriceSource
 from winecellar.demo.stubs.shops import LocalShop
 
 SUBSCRIPTIONS = ("source-checking", "catalogue-refresh")
@@ -55,5 +55,5 @@ def run_schedule() -> None:
 
 def quoted() -> dict[str, str]:
     """Returns the prices on offer as the shops quote them, by wine."""
-    offers = Offer.objects.filter(withdrawn_at=None)
+    offers = AnyOffer.objects.filter(terms="", withdrawn_at=None)
     return {o.wine_id: f"{o.native_price or o.price_usd:.2f} {o.native_currency or 'USD'}" for o in offers}

@@ -23,7 +23,7 @@ from jobs.models import AuditEntry, DeadLetter, Incident, Redrive, Subscription
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.hooks import reparsing
-from pricing.models import Merchant, Offer
+from pricing.models import AnyOffer, Merchant
 from tests.helpers.cast import merchant, wine
 from tests.helpers.jobs.dead_letters import Staff, make_dead_letter
 from tests.helpers.pages.html import Page, unindent
@@ -345,7 +345,7 @@ def test_an_action_says_which_dead_letters_it_left_unchanged_and_why(staff: Staf
         make_dead_letter(n, body={"wine_id": wine_id, "merchant_id": "mch_082", "occurred_at": at.isoformat()})
     merchant()
     wine("1")
-    Offer.objects.create(
+    AnyOffer.objects.create(
         merchant_id="mch_082", wine_id="wn_1", price_usd=154, occurred_at=at + timedelta(1), seen_at=at, event_id="e"
     )
     client = staff("discard")
@@ -495,7 +495,7 @@ def test_the_advice_to_discard_says_what_is_lost_and_whether_the_merchant_has_to
         "Discard it. Current prices may lack this change, so ask the merchant to send the current prices again.</p>"
     )
     assert lacking in text(client, address), "the catalogue does not have this price"
-    Offer.objects.create(
+    AnyOffer.objects.create(
         merchant_id="mch_082", wine=wine("1"), price_usd=154, occurred_at=at, seen_at=at, event_id="evt_1"
     )
     known = (
@@ -503,7 +503,7 @@ def test_the_advice_to_discard_says_what_is_lost_and_whether_the_merchant_has_to
         "have to send it again: later prices are processed as usual.</p>"
     )
     assert known in text(client, address)
-    Offer.objects.update(occurred_at=at - timedelta(minutes=1))
+    AnyOffer.objects.update(occurred_at=at - timedelta(minutes=1))
     assert lacking in text(client, address), "the catalogue has an older price"
     DeadLetter.objects.update(message_type="wine.late_price_observed")
     assert known in text(client, address), "a late price changes no offer"

@@ -14,7 +14,7 @@ from alerts.models import Notification
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.feeds.credentials import create_key
-from pricing.models import FeedAnswer, HeldPrice, Offer
+from pricing.models import AnyOffer, FeedAnswer, HeldPrice
 from pricing.offers import services
 from tests.helpers import cast
 from tests.helpers.jobs.queue import rows
@@ -88,7 +88,7 @@ def only_committed_prices_are_accepted() -> None:
         with connection.cursor() as cursor:
             cursor.execute("DROP TRIGGER test_disk_full ON pricing_offer")
             cursor.execute("DROP FUNCTION test_disk_full")
-    check_promise(not Offer.objects.exists(), "the scenario itself: nothing was committed")
+    check_promise(not AnyOffer.objects.exists(), "the scenario itself: nothing was committed")
     check_promise(all(answer.status_code != 202 for answer in answers), "I1: acknowledged, and not there")
 
 
@@ -141,7 +141,7 @@ def each_try_of_a_mail_has_the_same_message_id() -> None:
 
 
 def _forget() -> None:
-    for model in (HeldPrice, Offer, FeedAnswer):
+    for model in (HeldPrice, AnyOffer, FeedAnswer):
         model.objects.all().delete()
     with connection.cursor() as cursor:
         for table in ("jobs_message", "jobs_delivery", "test_effect"):

@@ -3,13 +3,14 @@ from datetime import timedelta
 
 import pytest
 from django.contrib.admin.models import LogEntry
+from django.contrib.auth.models import Permission
 from django.urls import reverse
 from django.utils import timezone
 
 from jobs.admin.base import change_url
 from pricing.feeds import authentication, credentials
 from pricing.feeds.errors import FeedError
-from pricing.models import FeedKey, HeldPrice, Merchant, Offer, PriceHistory, Wine
+from pricing.models import AnyOffer, FeedKey, HeldPrice, Merchant, PriceHistory, Wine
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.admin import act, changelist, staff
@@ -32,14 +33,14 @@ def test_every_list_opens_and_searches(client, merchant, wine):
         merchant=merchant, wine=wine, price_usd=1, last_price_usd=189, occurred_at=NOW, reason="far"
     )
     PriceHistory.objects.create(wine=wine, merchant_id=merchant.id, price_usd=1, observed_at=NOW, event_id="evt_1")
-    staff(client, *[f"view_{m._meta.model_name}" for m in (Merchant, Wine, Offer, HeldPrice, PriceHistory, FeedKey)])
-    for model in (Merchant, Wine, Offer, HeldPrice, PriceHistory, FeedKey):
-        page = client.get(changelist(model), {"q": wine.id} if model in (Wine, Offer, PriceHistory) else {})
+    staff(client, "view_merchant", "view_wine", "view_offer", "view_heldprice", "view_pricehistory", "view_feedkey")
+    for model in (Merchant, Wine, AnyOffer, HeldPrice, PriceHistory, FeedKey):
+        page = client.get(changelist(model), {"q": wine.id} if model in (Wine, AnyOffer, PriceHistory) else {})
         assert page.status_code == 200
         assert page.context["cl"].result_count == 1, model
 
 
-@pytest.mark.parametrize("model", [Offer, HeldPrice, PriceHistory])
+@pytest.mark.parametrize("model", [AnyOffer, HeldPrice, PriceHistory])
 def test_what_the_feed_writes_cannot_be_added_changed_or_deleted_by_anybody(client, merchant, wine, model):
     make_offer(merchant, wine)
     HeldPrice.objects.create(
@@ -47,7 +48,7 @@ def test_what_the_feed_writes_cannot_be_added_changed_or_deleted_by_anybody(clie
     )
     PriceHistory.objects.create(wine=wine, merchant_id=merchant.id, price_usd=1, observed_at=NOW, event_id="evt_1")
     name = model._meta.model_name
-    staff(client, f"view_{name}", f"add_{name}", f"change_{name}", f"delete_{name}")
+    staff(client, *Permission.objects.filter(content_type__model=name).values_list("codename", flat=True))
     row = model.objects.get()
     before = model.objects.values().get()
     assert client.get(reverse(f"admin:pricing_{name}_add")).status_code == 403
@@ -137,10 +138,10 @@ def test_settling_a_held_price_needs_its_permission_and_is_logged(client, mercha
         reason="far",
     )
     act(staff(client, "view_heldprice"), HeldPrice, action, held)
-    assert (HeldPrice.objects.count(), Offer.objects.get().price_usd) == (1, 189)
+    assert (HeldPrice.objects.count(), AnyOffer.objects.get().price_usd) == (1, 189)
     page = act(staff(client, "view_heldprice", "change_heldprice"), HeldPrice, action, held)
     assert f"{action.capitalize()}{'d' if action == 'release' else 'ed'}" in page
-    assert (HeldPrice.objects.count(), Offer.objects.get().price_usd, len(published())) == (0, price, events)
+    assert (HeldPrice.objects.count(), AnyOffer.objects.get().price_usd, len(published())) == (0, price, events)
     assert LogEntry.objects.count() == 1
     assert "already released or rejected" in act(client, HeldPrice, action, held)
 

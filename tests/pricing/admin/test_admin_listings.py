@@ -7,7 +7,7 @@ from django.urls import reverse
 from pricing import labels
 from pricing.listings import services
 from pricing.listings.results import KeptReason
-from pricing.models import Listing, Offer, Wine
+from pricing.models import AnyOffer, Listing, Wine
 from pricing.price_rules import PriceVerdict
 from tests.helpers import cast
 from tests.helpers.pricing.admin import act, changelist, staff
@@ -53,7 +53,7 @@ def test_a_chosen_wine_is_matched_and_its_price_recorded(client, wine, listing, 
     staff(client, "view_listing", "change_listing")
     answer = client.post(page(listing), {field: wine.pk}, follow=True).content.decode()
     assert "is now matched to Ch. Montrose 2016. The price is now online." in answer
-    assert str(Offer.objects.get().price_usd) == "180.00"
+    assert str(AnyOffer.objects.get().price_usd) == "180.00"
     assert Listing.objects.get().matched_by == "person"
     assert published()[0]["attributes"]["matched_by"] == str(cast.person("charlie").pk)
     assert LogEntry.objects.count() == 1

@@ -6,7 +6,7 @@ import pytest
 
 from pricing.catalogues import importer, leases, report
 from pricing.listings import recording
-from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing, Offer
+from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark, CatalogueSettings, Listing
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.helpers.pricing.observed import published
@@ -32,7 +32,7 @@ def test_absent_listings_are_reported_and_keep_their_offers_with_the_policy_repo
     assert named(file) == ["sku-10", "sku-9"]
     assert report.notes(file) == ["Listings missing from this file: 2. Their prices stay online."]
     assert len(prices()) == 10
-    assert Offer.objects.get(wine="wn_9").seen_at == at(0)
+    assert AnyOffer.objects.get(wine="wn_9").seen_at == at(0)
 
 
 @pytest.mark.slow
@@ -64,7 +64,7 @@ def test_absent_listings_are_reported_once_and_return_with_their_price(merchant,
 
 @pytest.mark.slow
 def test_an_absent_listing_keeps_a_newer_price_from_a_feed(merchant, before):
-    Offer.objects.filter(wine="wn_9").update(seen_at=at(30))
+    AnyOffer.objects.filter(wine="wn_9").update(seen_at=at(30))
     Listing.objects.filter(source_id="sku-9").update(occurred_at=at(30))
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="withdraw")
     assert counts(file) == {"unchanged": 8, "absent": 2, "withdrawn": 1}

@@ -7,7 +7,7 @@ import pytest
 from pricing.catalogues import importer, report
 from pricing.listings import recording
 from pricing.listings import services as listings_services
-from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing, Offer, Wine
+from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark, HeldPrice, Listing, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from tests.helpers import cast
@@ -44,7 +44,7 @@ def test_the_same_file_again_confirms_all_prices_and_publishes_nothing(merchant)
     file = taken(merchant, data, hours=24)
     assert counts(file) == {"unchanged": 3}
     assert (published(), list(Listing.objects.order_by("pk").values())) == before
-    assert set(Offer.objects.values_list("occurred_at", "seen_at")) == {(at(0), at(24))}
+    assert set(AnyOffer.objects.values_list("occurred_at", "seen_at")) == {(at(0), at(24))}
 
 
 @pytest.mark.slow
@@ -95,9 +95,9 @@ def test_a_rejected_row_keeps_the_old_price_and_is_read_again_from_the_next_file
     for night in (1, 2):
         assert counts(taken(merchant, csv(row(1, "twenty")), hours=24 * night)) == {"rejected": 1}
     assert prices() == {"wn_1": "20.00"}
-    assert Offer.objects.get().seen_at == at(0)
+    assert AnyOffer.objects.get().seen_at == at(0)
     assert counts(taken(merchant, csv(row(1)), hours=72)) == {"unchanged": 1}
-    assert Offer.objects.get().seen_at == at(72)
+    assert AnyOffer.objects.get().seen_at == at(72)
 
 
 @pytest.mark.slow

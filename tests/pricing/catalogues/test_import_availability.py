@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from pricing.listings import recording
-from pricing.models import AnyOffer, Listing, Offer
+from pricing.models import AnyOffer, Listing
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from tests.helpers.catalogues import importing
@@ -54,7 +54,7 @@ def test_an_offer_that_was_withdrawn_since_the_last_file_returns(merchant):
     shelf(1)
     data = stock(row(1))
     taken(merchant, data)
-    Offer.objects.update(withdrawn_at=at(12), seen_at=at(12))
+    AnyOffer.objects.update(withdrawn_at=at(12), seen_at=at(12))
     assert counts(taken(merchant, data, hours=24)) == {"changed": 1}
     assert prices() == {"wn_1": "20.00"}
 

@@ -14,7 +14,7 @@ from jobs.models import Delivery
 from pricing.catalogues import importer, leases, staging
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.listings import recording
-from pricing.models import CatalogueFile, CatalogueRemark, Offer
+from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark
 from pricing.names.listed import ListedPrice, read_listing
 from tests.faults.crash import Points, sweep
 from tests.helpers import cast
@@ -192,7 +192,7 @@ def test_imports_and_webhooks_of_the_same_listings_do_not_deadlock(merchant, set
             thread.join(timeout=60)
     assert errors == []
     last = {message["key"]: message for message in published() if message["type"] == "wine.price_changed"}
-    current = {offer.wine_id: (offer.price_usd, offer.event_id) for offer in Offer.objects.all()}
+    current = {offer.wine_id: (offer.price_usd, offer.event_id) for offer in AnyOffer.objects.all()}
     assert {key: (each["body"]["new_price_usd"], each["event_id"]) for key, each in last.items()} == current
 
 

@@ -5,7 +5,7 @@ from decimal import Decimal
 import pytest
 from django.test import Client
 
-from pricing.models import HeldPrice, Listing, Offer
+from pricing.models import AnyOffer, HeldPrice, Listing
 from pricing.offers import release_held_prices
 from pricing.offers.services import record_observations
 from tests.helpers.catalogues.importing import at, counts, csv, prices, row, shelf, taken
@@ -20,7 +20,7 @@ def euros(n, price=20, **overrides):
 
 
 def offers():
-    rows = Offer.objects.order_by("wine_id").values_list("wine_id", "price_usd", "native_price", "native_currency")
+    rows = AnyOffer.objects.order_by("wine_id").values_list("wine_id", "price_usd", "native_price", "native_currency")
     return [(wine_id, str(dollars), str(native), currency) for wine_id, dollars, native, currency in rows]
 
 
@@ -28,7 +28,7 @@ def offers():
 def test_the_wine_page_shows_whether_a_price_includes_tax(merchant, tax, expected):
     shelf(1)
     taken(merchant, csv(row(1)), tax=tax)
-    assert Offer.objects.get().tax == tax
+    assert AnyOffer.objects.get().tax == tax
     page = Client().get("/wines/wn_1").content.decode()
     shown = [words for words in ("with tax", "without sales tax") if f">{words}</small>" in page]
     assert shown == [expected] * bool(expected)
@@ -38,7 +38,7 @@ def test_a_new_tax_setting_updates_the_offers_without_new_events(merchant):
     shelf(2)
     taken(merchant, csv(row(1), row(2)))
     taken(merchant, csv(row(1), row(2)), hours=24, tax="excluded")
-    assert set(Offer.objects.values_list("tax", flat=True)) == {"excluded"}
+    assert set(AnyOffer.objects.values_list("tax", flat=True)) == {"excluded"}
     assert len(published()) == 2, "a price that is the same is no news"
 
 
@@ -60,7 +60,7 @@ def test_a_new_exchange_rate_alone_changes_no_price(merchant):
     load_rates(DAYS[1], USD="1.25")
     assert counts(taken(merchant, data, hours=24)) == {"unchanged": 2}
     assert (offers(), published(), list(Listing.objects.order_by("pk").values())) == before
-    assert set(Offer.objects.values_list("seen_at", flat=True)) == {at(24)}
+    assert set(AnyOffer.objects.values_list("seen_at", flat=True)) == {at(24)}
 
 
 def test_a_changed_price_is_published_at_the_rate_of_the_new_day(merchant):
@@ -128,5 +128,5 @@ def test_a_price_in_yen_may_exceed_the_largest_dollar_price(merchant):
     load_rates(DAYS[0], USD="1.10", JPY="160")
     shelf(1)
     taken(merchant, csv(row(1, "200000000", currency="JPY")))
-    assert Offer.objects.get().native_price == Decimal("200000000.00")
+    assert AnyOffer.objects.get().native_price == Decimal("200000000.00")
     assert prices() == {"wn_1": "1375000.00"}

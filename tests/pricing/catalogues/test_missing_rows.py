@@ -12,7 +12,7 @@ from django.urls import reverse
 from jobs.lib.database import execute
 from pricing.catalogues import report
 from pricing.catalogues.completeness import SAMPLE_SIZE, ListOutline, is_new_size
-from pricing.models import CatalogueSettings, MissingRow, Offer
+from pricing.models import AnyOffer, CatalogueSettings, MissingRow
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW
@@ -76,7 +76,7 @@ def test_a_missing_row_lapses_after_a_month_of_warnings_and_counts_again_when_it
     assert gone() == []
     assert report.notes(send(31, NINE)) == ["Offers that have ended because their rows were missing for a month: 1."]
     assert gone() == [10]
-    offer = Offer.objects.get(wine="wn_10")
+    offer = AnyOffer.objects.get(wine="wn_10")
     assert offer.lapsed_at == offer.withdrawn_at < at(1)
     send(32, ALL)
     assert gone() == []

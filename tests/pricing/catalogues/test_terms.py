@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 
 from pricing.listings import services
-from pricing.models import Listing, Merchant, Offer, SpecialOffer, Wine
+from pricing.models import AnyOffer, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.catalogues.importing import at
@@ -35,7 +35,7 @@ def shop(*rows, hours=0, name="a"):
 
 def offers():
     """Returns the prices per bottle that are on offer, by their terms."""
-    live = (*Offer.objects.filter(withdrawn_at=None), *SpecialOffer.objects.filter(withdrawn_at=None))
+    live = AnyOffer.objects.filter(withdrawn_at=None)
     assert len({each.wine_id for each in live}) <= 1
     return {each.terms: float(each.price_usd) for each in live}
 
@@ -47,7 +47,7 @@ def test_one_wine_has_an_offer_for_each_set_of_terms():
         **{"": 140, "in_bond": 115, "case_6": 133.33, "in_bond,case_6": 110},
         **{"gift_box": 150, "en_primeur": 78, "ex_vat": 118},
     }
-    assert (Offer.objects.get().tax, SpecialOffer.objects.get(terms="case_6").case_price) == ("included", 800)
+    assert (AnyOffer.objects.get(terms="").tax, AnyOffer.objects.get(terms="case_6").case_price) == ("included", 800)
 
 
 @pytest.mark.slow
@@ -55,7 +55,10 @@ def test_the_next_file_confirms_them_and_changes_only_what_differs():
     shop(*ROWS)
     events = len(published())
     assert shop(*ROWS, hours=24) == {"unchanged": 7}
-    assert (len(published()), set(SpecialOffer.objects.values_list("seen_at", flat=True))) == (events, {at(24)})
+    assert (len(published()), set(AnyOffer.objects.exclude(terms="").values_list("seen_at", flat=True))) == (
+        events,
+        {at(24)},
+    )
     assert set(Listing.objects.values_list("occurred_at", flat=True)) == {NOW}  # no row was recorded again
     changed = shop(ROWS[0], ROWS[1], ROWS[2].replace("800", "780"), hours=48)
     assert changed == {"unchanged": 2, "changed": 1, "absent": 4, "withdrawn": 4}
@@ -157,7 +160,7 @@ def test_a_case_that_an_older_release_set_aside_becomes_an_offer(merchant):
     run_job()
     assert offers() == {"in_bond,case_6": 150}
     assert not Listing.objects.filter(terms="").exists()  # so the job is done with them
-    assert SpecialOffer.objects.get().case_price == Decimal(900)
+    assert AnyOffer.objects.exclude(terms="").get().case_price == Decimal(900)
 
 
 @pytest.fixture
@@ -181,4 +184,4 @@ def test_two_wines_of_one_name_do_not_make_a_third_for_a_price_between_them():
     shop("1,Château Lestage 2016,80", name="b")
     shop("1,Château Lestage 2016,140", name="c")
     assert Wine.objects.count() == 2
-    assert Offer.objects.get(price_usd=140).wine == Offer.objects.get(price_usd=190).wine
+    assert AnyOffer.objects.get(price_usd=140).wine == AnyOffer.objects.get(price_usd=190).wine

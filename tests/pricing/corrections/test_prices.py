@@ -14,11 +14,11 @@ from pricing.corrections.errors import CorrectionError
 from pricing.currencies.display_currency import current_reader
 from pricing.history import reduction_store, removing
 from pricing.models import (
+    AnyOffer,
     Availability,
     Correction,
     HeldPrice,
     Listing,
-    Offer,
     PriceHistory,
     Reduction,
     RemovedPrice,
@@ -247,7 +247,7 @@ def test_a_price_in_euros_keeps_its_currency_when_an_offer_is_divided():
     sell("x", A, 150, listing="dear", currency="EUR")
     sell("x", A, 20, listing="cheap", currency="EUR")
     move("x", listing="cheap")
-    rows = Offer.objects.order_by("wine").values_list("wine", "price_usd", "native_price", "native_currency")
+    rows = AnyOffer.objects.order_by("wine").values_list("wine", "price_usd", "native_price", "native_currency")
     assert list(rows) == [(A, 300, 150, "EUR"), (B, 40, 20, "EUR")]
 
 

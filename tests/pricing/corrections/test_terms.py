@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from pricing.listings.recording import record_prices
-from pricing.models import Listing, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.models import AnyOffer, Listing, PriceHistory, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
@@ -26,7 +26,7 @@ def sell(title, price, *, wine_id="", listing="1", days_ago=1):
 
 
 def offers(wine_id):
-    rows = [row for model in (Offer, SpecialOffer) for row in model.objects.filter(wine=wine_id, withdrawn_at=None)]
+    rows = AnyOffer.objects.filter(wine=wine_id, withdrawn_at=None)
     return {row.terms: row.case_price or row.native_price for row in rows}
 
 
@@ -134,4 +134,4 @@ def test_names_that_only_look_like_terms_and_wines_that_merchants_send_by_id_sta
     record_observations(merchant=shop("api"), observations=seen, attributes={}, now=timezone.now())
     before = listed()
     upgrade()
-    assert (listed(), SpecialOffer.objects.count()) == (before, 0)
+    assert (listed(), AnyOffer.objects.exclude(terms="").count()) == (before, 0)

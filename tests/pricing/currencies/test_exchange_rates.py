@@ -9,7 +9,7 @@ from django.core.management import CommandError, call_command
 
 from pricing.constants import CURRENCIES
 from pricing.currencies import exchange_rates
-from pricing.models import ExchangeRate, HeldPrice, Listing, Offer
+from pricing.models import AnyOffer, ExchangeRate, HeldPrice, Listing
 from pricing.money.rates import PublishedRate, Rate
 from pricing.money.reference_rates import reference_rates
 from pricing.offers import release_held_prices
@@ -43,7 +43,7 @@ def hold(merchant, *observations):
 
 
 def current_price():
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     return str(offer.price_usd), offer.native_currency, None if offer.native_price is None else str(offer.native_price)
 
 
@@ -159,7 +159,7 @@ def test_the_same_price_is_unchanged_however_the_rate_moved(merchant, wine):
     assert record(merchant, euros("100.00", NOW + DAY)) == [PriceVerdict.UNCHANGED]
     assert current_price()[0] == "110.00"
     assert len(published()) == 1
-    assert Offer.objects.get().seen_at == NOW + DAY
+    assert AnyOffer.objects.get().seen_at == NOW + DAY
 
 
 def test_an_unchanged_price_needs_no_rate(merchant, wine):
@@ -211,7 +211,7 @@ def test_what_has_no_rate_is_held_with_the_reason_and_released_when_the_rate_com
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 1
     assert current_price() == ("110.00", "EUR", "100.00")
-    assert Offer.objects.get().occurred_at == NOW
+    assert AnyOffer.objects.get().occurred_at == NOW
     assert published()[0]["attributes"] == {"request_id": "r"}
     assert not HeldPrice.objects.exists()
 
@@ -224,7 +224,7 @@ def test_held_prices_are_released_in_order_and_the_last_wins(merchant, wine):
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 4
     assert current_price() == ("110.00", "EUR", "100.00")
-    assert Offer.objects.get().seen_at == NOW + 4 * HOUR
+    assert AnyOffer.objects.get().seen_at == NOW + 4 * HOUR
     prices = [str(message["body"]["new_price_usd"]) for message in published()]
     assert prices == ["110.00", "99.00", "110.00", "104.50", "110.00"]
 
@@ -271,7 +271,7 @@ def test_a_wine_retired_meanwhile_keeps_nobody_elses_price(merchant, wine):
     type(wine).objects.filter(pk=wine.pk).update(retired_at=NOW)
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 1
-    assert Offer.objects.get().wine == other
+    assert AnyOffer.objects.get().wine == other
     assert HeldPrice.objects.get().wine == wine
 
 
@@ -289,7 +289,7 @@ def test_the_scheduled_job_releases_them_without_rates_unless_they_have_sold_out
     hold(merchant, euros("100.00"), PriceObservation.of(sold_out.pk, Decimal(100), "EUR", NOW))
     Listing.objects.create(merchant=merchant, source_id="a", wine=sold_out, matched_by="name", occurred_at=NOW + DAY)
     call_command("run_job", "waiting-prices", stdout=StringIO(), stderr=StringIO())
-    assert list(Offer.objects.values_list("wine", "native_price")) == [(wine.pk, 100)]
+    assert list(AnyOffer.objects.values_list("wine", "native_price")) == [(wine.pk, 100)]
     assert HeldPrice.objects.get().wine == sold_out
 
 

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from pricing.models import CatalogueFile, Offer
+from pricing.models import AnyOffer, CatalogueFile
 from pricing.openapi.document import build_document
 from tests.helpers import cast
 
@@ -76,7 +76,7 @@ def test_a_generated_client_sends_prices_and_files(tmp_path, server, key, wine, 
     run(f"{tmp_path}/venv/bin/{generate[0]}", *generate[1:])
     output = run(f"{tmp_path}/venv/bin/python", "send.py", f"http://127.0.0.1:{server.port}", key)
     assert output == "1 True 2 unchanged uploaded\n"
-    assert {offer.wine_id: str(offer.price_usd) for offer in Offer.objects.all()} == {
+    assert {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.all()} == {
         "wn_4417": "10.02",
         "wn_4418": "21.50",
     }

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from jobs.lib.database import run
 from pricing.feeds import credentials
-from pricing.models import FeedAnswer, Offer, RawBody, Wine
+from pricing.models import AnyOffer, FeedAnswer, RawBody, Wine
 from pricing.offers.services import record_observations
 from tests.helpers import cast
 from tests.helpers.cast import NOW
@@ -67,7 +67,7 @@ def test_what_was_committed_while_it_waited_for_the_wine_counts(key, merchant, w
     first.finish()
     request.finish()
     assert [m["body"]["old_price_usd"] for m in published()][1:] == [Decimal("120.00"), Decimal("150.00")]
-    assert Offer.objects.get().price_usd == Decimal("154.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("154.00")
 
 
 def test_it_waits_for_another_merchants_price_of_the_wine_and_is_announced_after_it(key, wine):
@@ -107,5 +107,5 @@ def test_prices_of_one_wine_sent_at_once_are_announced_in_the_order_of_their_com
         if message["type"] == "wine.price_changed":
             assert body["old_price_usd"] == prices.get(body["merchant_id"]), body
             prices[body["merchant_id"]] = body["new_price_usd"]
-    assert prices == {offer.merchant_id: offer.price_usd for offer in Offer.objects.all()}
+    assert prices == {offer.merchant_id: offer.price_usd for offer in AnyOffer.objects.all()}
     assert FeedAnswer.objects.count() == RawBody.objects.count() == 4 * 5

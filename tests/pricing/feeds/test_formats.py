@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 
-from pricing.models import FeedAnswer, Offer
+from pricing.models import AnyOffer, FeedAnswer
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import nothing_written, observation, refusal
@@ -23,9 +23,9 @@ def test_one_observation_is_the_same_in_every_form(feed, wine, post):
     assert (answer["accepted"], answer["duplicate"], answer["ignored_fields"]) == (1, False, 0)
     [message] = published()
     assert answer["event_ids"] == [message["event_id"]]
-    assert message["body"]["new_price_usd"] == Offer.objects.get().price_usd
-    assert str(Offer.objects.get().price_usd) == "154.10"
-    assert Offer.objects.get().occurred_at == NOW
+    assert message["body"]["new_price_usd"] == AnyOffer.objects.get().price_usd
+    assert str(AnyOffer.objects.get().price_usd) == "154.10"
+    assert AnyOffer.objects.get().occurred_at == NOW
 
 
 @pytest.mark.cases(12)
@@ -139,7 +139,7 @@ def test_an_id_belongs_to_its_source(feed, wine, post):
 def test_an_id_used_again_for_something_else_is_a_409(feed, wine, post, field):
     post(feed)
     assert refusal(post(feed, data=observation("154.00"))) == (409, "id_conflict", field)
-    assert str(Offer.objects.get().price_usd) == "189.00"
+    assert str(AnyOffer.objects.get().price_usd) == "189.00"
 
 
 @pytest.mark.cases(12)
@@ -202,9 +202,9 @@ def test_an_event_may_hold_a_list_of_observations(feed, wine):
 def test_the_event_time_is_the_default_for_a_single_observation(feed, wine, post):
     own = "2026-03-14T09:12:04Z"
     post(feed, id="e-1", data=observation(occurred_at=...), time="2026-03-01T00:00:00+01:00")
-    assert Offer.objects.get().occurred_at.isoformat() == "2026-02-28T23:00:00+00:00"
+    assert AnyOffer.objects.get().occurred_at.isoformat() == "2026-02-28T23:00:00+00:00"
     post(feed, id="e-2", data=observation(price=180, occurred_at=own), time="2026-03-15T00:00:00Z")
-    assert Offer.objects.get().occurred_at == NOW
+    assert AnyOffer.objects.get().occurred_at == NOW
     assert refusal(post(feed, id="e-3", data=observation(occurred_at=...)))[:2] == (422, "invalid_time")
 
 

@@ -11,7 +11,7 @@ from pricing.feeds import credentials
 from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.opening import open_request
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.models import FeedAnswer, Offer
+from pricing.models import AnyOffer, FeedAnswer
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import Feed, nothing_written, observation, refusal
@@ -52,14 +52,14 @@ def test_a_retry_after_newer_prices_does_not_bring_the_old_one_back(send, wine):
     send("d-1", "189.00")
     send("d-2", "154.00", occurred_at=(NOW + timedelta(hours=1)).isoformat())
     assert send("d-1", "189.00").json()["results"][0]["applied"] is True  # as it was answered then
-    assert Offer.objects.get().price_usd == 154
+    assert AnyOffer.objects.get().price_usd == 154
     assert len(published()) == 2
 
 
 def test_the_same_id_with_another_body_is_a_409(send, wine):
     send("d-1", "189.00")
     assert refusal(send("d-1", "154.00")) == (409, "id_conflict", None)
-    assert Offer.objects.get().price_usd == 189
+    assert AnyOffer.objects.get().price_usd == 189
 
 
 def test_ids_belong_to_their_merchant(send, wine):

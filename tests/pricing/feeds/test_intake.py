@@ -9,7 +9,7 @@ from django.db import connection
 from django.http import JsonResponse
 from django.utils import timezone
 
-from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody, Wine
+from pricing.models import AnyOffer, FeedAnswer, HeldPrice, RawBody, Wine
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import accepted, observation
@@ -31,7 +31,7 @@ def test_one_observation_is_answered_with_its_event(feed, wine):
         "ignored_fields": 0,
     }
     assert message["event_id"].startswith("evt_")
-    assert Offer.objects.get().price_usd == Decimal("189.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("189.00")
     assert not FeedAnswer.objects.exists()
 
 
@@ -51,13 +51,13 @@ def test_one_observation_is_answered_with_its_event(feed, wine):
 def test_a_price_is_text_or_a_number_and_kept_to_the_cent(feed, wine, text, price):
     body = json.dumps(observation("PRICE")).replace('"PRICE"', text).encode()
     accepted(feed.post(body))
-    assert Offer.objects.get().price_usd == Decimal(price)
+    assert AnyOffer.objects.get().price_usd == Decimal(price)
     assert published()[0]["body"]["new_price_usd"] == Decimal(price)
 
 
 def test_the_time_is_the_merchants_in_whatever_zone_it_is_written(feed, wine):
     accepted(feed.post(observation(occurred_at="2026-03-14T04:12:04.25-05:00")))
-    assert Offer.objects.get().occurred_at == datetime(2026, 3, 14, 9, 12, 4, 250_000, tzinfo=UTC)
+    assert AnyOffer.objects.get().occurred_at == datetime(2026, 3, 14, 9, 12, 4, 250_000, tzinfo=UTC)
 
 
 def test_an_unchanged_price_is_no_event(feed, merchant, wine):
@@ -85,7 +85,7 @@ def test_a_late_price_is_stale_and_history(feed, merchant, wine):
         {"wine_id": "wn_4417", "applied": False, "reason": "stale", "event_id": message["event_id"]}
     ]
     assert answer["event_ids"] == [message["event_id"]]
-    assert Offer.objects.get().price_usd == Decimal("189.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("189.00")
 
 
 def test_unknown_fields_are_ignored_counted_and_never_applied(feed, wine):
@@ -101,7 +101,7 @@ def test_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(feed, wine
     items = [observation("150.00", occurred_at=LATER), observation("160.00")]
     answer = accepted(feed.post({"observations": items}))
     assert [result["applied"] for result in answer["results"]] == [True, True]
-    assert Offer.objects.get().price_usd == Decimal("150.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("150.00")
     log = published()
     assert [message["body"]["new_price_usd"] for message in log] == [Decimal("160.00"), Decimal("150.00")]
     assert [result["event_id"] for result in answer["results"]] == [log[1]["event_id"], log[0]["event_id"]]
@@ -127,9 +127,9 @@ def test_a_batch_of_a_thousand_makes_no_more_queries_than_one_of_two(feed, merch
 
 def test_a_repeated_request_rolls_back_its_pipelined_statements(feed, wine):
     feed.post(observation(), Idempotency_Key="d-1")
-    before = Offer.objects.values().get(), RawBody.objects.values("id").get()
+    before = AnyOffer.objects.values().get(), RawBody.objects.values("id").get()
     assert accepted(feed.post(observation(), Idempotency_Key="d-1"))["duplicate"] is True
-    assert (Offer.objects.values().get(), RawBody.objects.values("id").get()) == before
+    assert (AnyOffer.objects.values().get(), RawBody.objects.values("id").get()) == before
 
 
 def test_a_repeated_request_gets_its_answer_after_its_wine_was_retired(feed, wine):
@@ -193,7 +193,7 @@ def test_names_are_those_of_our_catalogue(feed):
 def test_a_price_may_bring_the_wines_page_and_picture(feed, wine):
     links = {"url": "https://shop.example/montrose", "image_url": "https://shop.example/montrose.jpg"}
     assert accepted(feed.post(observation(**links)))["ignored_fields"] == 0
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.url, offer.image_url) == (links["url"], links["image_url"])
     accepted(feed.post(observation("154.00", occurred_at=LATER)))
     offer.refresh_from_db()
@@ -202,5 +202,5 @@ def test_a_price_may_bring_the_wines_page_and_picture(feed, wine):
 
 def test_an_unusable_link_is_ignored_and_counted(feed, wine):
     assert accepted(feed.post(observation(url="javascript:alert(1)", image_url=7)))["ignored_fields"] == 2
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.price_usd, offer.url, offer.image_url) == (Decimal("189.00"), "", "")

@@ -16,7 +16,7 @@ from jobs.models import JobRun
 from pricing.feeds import credentials, raw_requests
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.hooks.reparsing import reparse
-from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody
+from pricing.models import AnyOffer, FeedAnswer, HeldPrice, RawBody
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW, with_app
 from tests.helpers.feeds.client import observation
@@ -94,7 +94,7 @@ def test_only_expired_bodies_are_deleted(feed, wine, settings, monkeypatch):
     call_command("run_job", "raw-bodies", stdout=StringIO(), stderr=StringIO())
     assert JobRun.objects.get(job="raw-bodies").counts == {"raw bodies removed": 2}
     assert RawBody.objects.count() == 1
-    assert Offer.objects.exists()
+    assert AnyOffer.objects.exists()
 
 
 @pytest.mark.parametrize(

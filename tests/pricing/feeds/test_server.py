@@ -15,7 +15,7 @@ import requests
 from django.db import connection
 from gunicorn.util import close_graceful
 
-from pricing.models import FeedAnswer, Offer
+from pricing.models import AnyOffer, FeedAnswer
 from tests.helpers.feeds.client import observation
 from tests.helpers.feeds.retries import until_taken
 from tests.helpers.feeds.server import Server
@@ -48,7 +48,7 @@ def test_a_price_goes_in_over_http_and_the_connection_is_kept(server, key, wine)
         assert (response.status, answer["duplicate"]) == (202, duplicate)
         assert response.getheader("Connection") == "keep-alive"
     connection.close()
-    assert Offer.objects.get().price_usd == 189
+    assert AnyOffer.objects.get().price_usd == 189
     assert len(published()) == 1
 
 
@@ -77,7 +77,7 @@ def test_a_chunked_body_is_a_411_and_ends_the_connection(server, key, wine):
     assert response.startswith("HTTP/1.1 411")
     assert '"length_required"' in response
     assert response.count("HTTP/1.1") == 1
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,7 @@ def test_framing_in_doubt_is_a_400_and_ends_the_connection(server, key, wine, li
         response = conversation.read_all()
     assert response.startswith("HTTP/1.1 400")
     assert response.count("HTTP/1.1") == 1
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
 
 
 def test_a_body_above_the_limit_is_refused_unread_and_ends_the_connection(server, key, settings):
@@ -158,7 +158,7 @@ def test_an_address_of_5000_bytes_is_a_414(server, key):
 def test_a_bad_host_is_a_400(server, key, wine, host):
     with server.raw(head(key, length(BODY), b"Connection: close", host=host), BODY) as conversation:
         assert conversation.read_all().startswith("HTTP/1.1 400")
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
 
 
 @pytest.mark.parametrize(
@@ -168,7 +168,7 @@ def test_a_bad_host_is_a_400(server, key, wine, host):
 def test_no_content_type_is_a_500(server, key, wine, content_type):
     status, *_ = server.post(key, observation(), Content_Type=content_type)
     assert status in (400, 415)
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
 
 
 def test_a_key_in_the_address_is_in_no_log(server, key, wine):
@@ -288,7 +288,7 @@ def test_64_copies_of_one_request_at_once_have_one_effect(server, key, wine):
     bodies = [answer for *_, answer in answers]
     assert sorted(answer["duplicate"] for answer in bodies) == [False] + [True] * 63
     assert len({tuple(answer["event_ids"]) for answer in bodies}) == 1
-    assert (Offer.objects.count(), FeedAnswer.objects.count(), len(published())) == (1, 1, 1)
+    assert (AnyOffer.objects.count(), FeedAnswer.objects.count(), len(published())) == (1, 1, 1)
 
 
 @pytest.mark.slow
@@ -304,7 +304,7 @@ def test_many_prices_of_one_wine_at_once_are_all_taken_in_one_order(server, key,
     with ThreadPoolExecutor(32) as clients:
         answers = list(clients.map(send, sent))
     assert [status for status, *_ in answers] == [202] * 32
-    assert Offer.objects.get().price_usd == 131
+    assert AnyOffer.objects.get().price_usd == 131
     log = published()
     assert len(log) == 32
     changes = [message["body"] for message in log if message["type"] == "wine.price_changed"]

@@ -9,7 +9,7 @@ from django.test import Client
 from django.utils import timezone
 
 from pricing.feeds import credentials
-from pricing.models import FeedAnswer, Listing, Offer, VariableProduct
+from pricing.models import AnyOffer, FeedAnswer, Listing, VariableProduct
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import nothing_written, refusal, unreadable
@@ -37,7 +37,7 @@ def woo(document=None, **headers):
 
 
 def prices():
-    return {offer.wine_id: str(offer.price_usd) for offer in Offer.objects.all()}
+    return {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.all()}
 
 
 def kept():
@@ -57,7 +57,7 @@ def test_a_signed_product_is_recorded(system):
     assert answer["event_ids"] == [message["event_id"]]
     assert answer["results"][0]["applied"] is True
     assert prices() == {"wn_4417": "189.00"}
-    assert Offer.objects.get().occurred_at.replace(microsecond=0) == NOW
+    assert AnyOffer.objects.get().occurred_at.replace(microsecond=0) == NOW
     assert message["attributes"]["listing"] == answer["results"][0]["listing"]
 
 
@@ -158,7 +158,7 @@ def test_the_prices_of_a_shop_in_another_currency_are_converted(merchant, system
     type(merchant).objects.update(currency="EUR")
     load_rates("2026-03-13", USD="1.10")
     result = send(system, PRODUCT[system], {}).json()["results"][0]
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (str(offer.price_usd), str(offer.native_price), offer.native_currency) == ("207.90", "189.00", "EUR")
     assert published()[0]["attributes"]["listing"] == result["listing"]
 
@@ -279,9 +279,9 @@ def test_each_variant_is_a_listing_of_its_own():
 
 def test_the_time_is_when_it_was_triggered_and_else_when_it_was_updated():
     shopify(**{"X-Shopify-Triggered-At": "2026-03-14T09:00:00Z"})
-    assert Offer.objects.get().occurred_at == NOW.replace(minute=0, second=0)
+    assert AnyOffer.objects.get().occurred_at == NOW.replace(minute=0, second=0)
     shopify(shopify_product(shopify_variant(price="180.00")), **{"X-Shopify-Triggered-At": None})
-    assert Offer.objects.get().occurred_at == NOW
+    assert AnyOffer.objects.get().occurred_at == NOW
     bad = shopify(**{"X-Shopify-Triggered-At": "soon", DELIVERY["shopify"]: "another"})
     assert unreadable(bad) == ("invalid_time", "x-shopify-triggered-at")
 
@@ -341,7 +341,7 @@ def test_only_a_variant_that_the_list_of_all_lacks_is_gone():
         ("shopify/7/11", "unchanged"),
         ("shopify/7/13", "gone"),
     ]
-    offered = Offer.objects.filter(withdrawn_at__isnull=True)
+    offered = AnyOffer.objects.filter(withdrawn_at__isnull=True)
     assert {str(offer.price_usd) for offer in offered} == {"189.00", "90.00"}
 
 
@@ -466,7 +466,7 @@ def send_product(minute, **product):
     when = {"date_modified_gmt": f"2026-03-14T09:{minute}:00"}
     document = {"id": product["id"]} if topic else woo_product(**when | product)
     assert "unreadable" not in woo(document, **number, **topic).json()
-    current = Offer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
+    current = AnyOffer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
     return {offer.wine_id: str(offer.price_usd) for offer in current}
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from pricing.models import Offer, SpecialOffer
+from pricing.models import AnyOffer
 from tests.helpers.feeds.client import observation, refusal
 from tests.helpers.feeds.withdrawals import T1, withdrawal
 
@@ -13,7 +13,7 @@ CASE = {"basis": "in_bond", "bottles": 6}
 def test_a_case_is_an_offer_per_bottle_beside_the_plain_one(feed, wine):
     sent = [observation(occurred_at=T1), observation(price="1000.00", terms=CASE, occurred_at=T1)]
     assert feed.post({"observations": sent}).json()["ignored_fields"] == 0
-    case = SpecialOffer.objects.get()
+    case = AnyOffer.objects.exclude(terms="").get()
     assert (case.terms, str(case.price_usd), case.case_price, case.tax) == (
         "in_bond,case_6",
         "166.67",
@@ -21,8 +21,9 @@ def test_a_case_is_an_offer_per_bottle_beside_the_plain_one(feed, wine):
         "excluded",
     )
     feed.post(withdrawal(terms=CASE))
-    assert SpecialOffer.objects.get().withdrawn_at
-    assert (Offer.objects.get().price_usd, Offer.objects.get().withdrawn_at) == (189, None)
+    assert AnyOffer.objects.exclude(terms="").get().withdrawn_at
+    bottle = AnyOffer.objects.get(terms="")
+    assert (bottle.price_usd, bottle.withdrawn_at) == (189, None)
 
 
 @pytest.mark.parametrize(
@@ -39,7 +40,7 @@ def test_a_case_is_an_offer_per_bottle_beside_the_plain_one(feed, wine):
 )
 def test_terms_are_read_or_counted_as_ignored(feed, wine, terms, read, ignored):
     assert feed.post(observation(terms=terms)).json()["ignored_fields"] == ignored
-    assert [each.terms for each in (*Offer.objects.all(), *SpecialOffer.objects.all())] == [read]
+    assert [each.terms for each in AnyOffer.objects.all()] == [read]
 
 
 @pytest.mark.parametrize(

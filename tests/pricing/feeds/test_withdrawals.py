@@ -8,7 +8,7 @@ import pytest
 
 from pricing.feeds.cloudevents import CLOUDEVENT
 from pricing.feeds.formats import NDJSON
-from pricing.models import HeldPrice, Merchant, Offer
+from pricing.models import AnyOffer, HeldPrice, Merchant
 from tests.helpers.feeds.client import observation, refusal
 from tests.helpers.feeds.withdrawals import T1, T2, T3, withdrawal
 from tests.helpers.pricing.observed import published
@@ -29,7 +29,7 @@ def test_a_withdrawn_wine_is_offered_no_longer_and_the_event_says_since_when(fee
     feed.post(observation(occurred_at=T1))
     response = feed.post(withdrawal())
     assert results(response) == [{"wine_id": "wn_4417", "applied": True, "withdrawn": True}]
-    assert Offer.objects.get().withdrawn_at.isoformat() == "2026-03-14T02:00:00+00:00"
+    assert AnyOffer.objects.get().withdrawn_at.isoformat() == "2026-03-14T02:00:00+00:00"
     event = published()[-1]
     assert response.json()["event_ids"] == [event["event_id"]]
     assert (event["type"], event["body"]["occurred_at"]) == ("wine.offer_withdrawn", "2026-03-14T02:00:00Z")
@@ -54,14 +54,14 @@ def test_sent_again_under_its_id_it_gets_the_same_answer(feed, wine):
 def test_a_withdrawal_before_a_known_price_is_stale_and_published_as_nothing(feed, wine):
     feed.post(observation(occurred_at=T3))
     assert results(feed.post(withdrawal(T2))) == [{"wine_id": "wn_4417", "applied": False, "reason": "stale"}]
-    assert Offer.objects.get().withdrawn_at is None
+    assert AnyOffer.objects.get().withdrawn_at is None
     assert types() == ["wine.price_changed"]
 
 
 def test_what_was_never_priced_cannot_be_withdrawn(feed, wine):
     assert results(feed.post(withdrawal())) == [{"wine_id": "wn_4417", "applied": False, "reason": "not offered"}]
     assert published() == []
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
 
 
 def test_the_next_later_price_brings_it_back(feed, wine):
@@ -71,7 +71,7 @@ def test_the_next_later_price_brings_it_back(feed, wine):
         {"wine_id": "wn_4417", "applied": True, "returned": True}
     ]
     assert types() == ["wine.price_changed", "wine.offer_withdrawn", "wine.offer_returned"]
-    assert Offer.objects.get().withdrawn_at is None
+    assert AnyOffer.objects.get().withdrawn_at is None
 
 
 OBSERVATIONS = [observation("189.00", occurred_at=T1), withdrawal(T2), observation("150.00", occurred_at=T3)]
@@ -81,14 +81,14 @@ OBSERVATIONS = [observation("189.00", occurred_at=T1), withdrawal(T2), observati
 def test_the_latest_observation_wins_in_any_order_of_arrival(feed, wine, order):
     for index in order:
         results(feed.post(OBSERVATIONS[index]))
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.price_usd, offer.withdrawn_at) == (Decimal("150.00"), None)
 
 
 def test_in_one_request_they_count_in_the_order_of_time(feed, wine):
     response = feed.post({"observations": [withdrawal(T3), observation(occurred_at=T1)]})
     assert [each["applied"] for each in results(response)] == [True, True]
-    assert Offer.objects.get().withdrawn_at is not None
+    assert AnyOffer.objects.get().withdrawn_at is not None
     assert types() == ["wine.price_changed", "wine.offer_withdrawn"]
 
 
@@ -129,23 +129,23 @@ def test_an_invalid_field_is_refused_and_named(feed, wine, body, code, field):
 @pytest.mark.parametrize("tax", ["included", "excluded"])
 def test_the_tax_status_is_stored_with_the_offer(feed, wine, tax):
     feed.post(observation(tax=tax))
-    assert Offer.objects.get().tax == tax
+    assert AnyOffer.objects.get().tax == tax
 
 
 def test_the_tax_status_defaults_to_the_merchants_setting(feed, wine):
     Merchant.objects.update(tax="excluded")
     feed.post(observation(occurred_at=T1))
-    assert Offer.objects.get().tax == "excluded"
+    assert AnyOffer.objects.get().tax == "excluded"
     feed.post(observation("150.00", occurred_at=T2, tax="included"))
-    assert Offer.objects.get().tax == "included"
+    assert AnyOffer.objects.get().tax == "included"
 
 
 def test_a_changed_tax_status_publishes_no_event(feed, wine):
     feed.post(observation(occurred_at=T1))
     assert results(feed.post(observation(occurred_at=T2, tax="excluded")))[0]["reason"] == "unchanged"
-    assert Offer.objects.get().tax == "excluded"
+    assert AnyOffer.objects.get().tax == "excluded"
     assert results(feed.post(observation(occurred_at=T3)))[0]["reason"] == "unchanged"
-    assert Offer.objects.get().tax == "excluded"  # nothing was said against it
+    assert AnyOffer.objects.get().tax == "excluded"  # nothing was said against it
     assert types() == ["wine.price_changed"]
 
 

@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.history import price_drops, reduction_store, removing
-from pricing.models import Merchant, Offer, PriceHistory, Reduction, Wine
+from pricing.models import AnyOffer, Merchant, PriceHistory, Reduction, Wine
 from pricing.search.news import list_news
 from pricing.shopper import Shopper
 from tests.helpers.cast import merchant, wine
@@ -115,7 +115,7 @@ def test_only_the_best_price_counts() -> None:
 def test_wines_that_cannot_be_bought_are_left_out() -> None:
     fell("1", "100.00", "50.00")
     fell("2", "100.00", "50.00")
-    Offer.objects.filter(wine="wn_1").update(withdrawn_at=timezone.now())
+    AnyOffer.objects.filter(wine="wn_1").update(withdrawn_at=timezone.now())
     Wine.objects.filter(pk="wn_2").update(retired_at=timezone.now())
     assert found() == []
 
@@ -124,7 +124,7 @@ def test_a_run_checks_the_wines_that_have_changed() -> None:
     fell("1", "100.00", "50.00")
     assert [row[0] for row in found()] == ["wn_1"]
     asked("99.00", days=0.01, by=merchant(), of=wine("1"))
-    Offer.objects.update(price_usd="99.00", updated_at=timezone.now())
+    AnyOffer.objects.update(price_usd="99.00", updated_at=timezone.now())
     fell("2", "100.00", "70.00")
     assert [row[0] for row in found()] == ["wn_2"]
 
@@ -170,7 +170,7 @@ def test_a_run_that_is_short_of_time_completes_and_the_next_one_goes_on(monkeypa
 
 def test_an_unchanged_wine_is_checked_once_a_day() -> None:
     fell("1", "100", "50")
-    Offer.objects.update(updated_at=days_ago(2))
+    AnyOffer.objects.update(updated_at=days_ago(2))
     assert found()
     PriceHistory.objects.update(price_usd=50)
     assert found()

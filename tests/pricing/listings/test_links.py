@@ -9,7 +9,7 @@ from django.utils import timezone
 from pricing.constants import MAX_LINK_LENGTH, read_link
 from pricing.feeds import credentials
 from pricing.listings import recording
-from pricing.models import Listing, Offer
+from pricing.models import AnyOffer, Listing
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.shops import SECRET, send, shopify_product, woo_product
@@ -56,7 +56,7 @@ def take(merchant, price, *, hours=0, id_="v1", **links):
     at = NOW + timedelta(hours=hours)
     listed = ListedPrice(id_, read_listing("Ch. Montrose 2016 75cl"), Decimal(price), "USD", at, offer_details=links)
     recording.record_prices(merchant=merchant, prices=[listed], attributes={}, now=NOW)
-    return Offer.objects.get()
+    return AnyOffer.objects.get()
 
 
 @pytest.mark.django_db(transaction=True)
@@ -92,5 +92,5 @@ def test_shop_systems_send_the_links_of_their_products(system, product, merchant
     merchant.save()
     credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=SECRET, kind=system)
     assert send(system, product, {}).status_code in (200, 202)
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.url, offer.image_url) == ("https://shop.example/products/montrose", IMAGE)

@@ -10,7 +10,7 @@ from pricing.corrections.selectors import suggest_wines
 from pricing.listings import services as listings_services
 from pricing.listings.results import KeptReason
 from pricing.listings.services import MismatchError
-from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, Wine
+from pricing.models import AnyOffer, HeldPrice, Listing, Merchant, Wine
 from pricing.price_rules import PriceVerdict
 from tests.helpers import cast
 from tests.helpers.cast import NOW
@@ -35,7 +35,7 @@ def test_the_next_price_is_recorded_and_a_repeated_one_changes_nothing(merchant,
     [again] = take(merchant, ask(minutes=1))
     [later] = take(merchant, ask(price="154.00", minutes=2))
     assert (again.outcome.verdict, later.outcome.verdict) == (PriceVerdict.UNCHANGED, PriceVerdict.APPLIED)
-    assert Offer.objects.get().price_usd == 154
+    assert AnyOffer.objects.get().price_usd == 154
     assert Listing.objects.get().price == 154
 
 
@@ -55,7 +55,7 @@ def test_a_match_by_a_person_records_the_kept_price(merchant, wine):
     [message] = published()
     assert (str(message["body"]["new_price_usd"]), message["body"]["merchant_id"]) == ("180.00", "mch_082")
     assert message["attributes"] == {"matched_by": "7", "listing": "v1"}
-    assert Offer.objects.get().occurred_at == NOW
+    assert AnyOffer.objects.get().occurred_at == NOW
 
 
 def test_a_match_by_a_person_stays_for_later_prices(merchant, wine):
@@ -77,7 +77,7 @@ def test_a_match_by_a_person_ends_when_the_listing_contradicts_it(merchant, wine
     [result] = take(merchant, ask(title, "900.00", minutes=1))
     assert result.kept is KeptReason.UNMATCHED
     assert Listing.objects.get().wine is None
-    assert Offer.objects.get().price_usd == 180
+    assert AnyOffer.objects.get().price_usd == 180
     assert not HeldPrice.objects.exists()
 
 
@@ -178,7 +178,7 @@ def test_the_price_of_a_retired_wine_is_kept(merchant, wine):
     type(wine).objects.update(retired_at=NOW)
     assert take(merchant, ask(price="154.00", minutes=1))[0].kept is KeptReason.RETIRED
     assert Listing.objects.get().price == 154
-    assert Offer.objects.get().price_usd == 189
+    assert AnyOffer.objects.get().price_usd == 189
 
 
 def test_each_variant_of_a_product_is_a_listing(merchant, wine):
@@ -194,10 +194,10 @@ def test_each_variant_of_a_product_is_a_listing(merchant, wine):
         ("a", None),
         ("c", None),
     ]
-    assert list(SpecialOffer.objects.values_list("wine", "terms", "price_usd")) == [
+    assert list(AnyOffer.objects.exclude(terms="").values_list("wine", "terms", "price_usd")) == [
         (wine.pk, "case_6", Decimal("183.33"))
     ]
-    prices = {offer.wine_id: str(offer.price_usd) for offer in Offer.objects.all()}
+    prices = {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.all()}
     assert prices == {wine.pk: "189.00", magnum.pk: "400.00"}
 
 
@@ -205,7 +205,7 @@ def test_two_merchants_may_use_the_same_id(merchant, wine):
     other = cast.merchant("083", "Merchant Y")
     take(merchant, ask())
     take(other, ask(price="170.00"))
-    assert Listing.objects.count() == Offer.objects.count() == 2
+    assert Listing.objects.count() == AnyOffer.objects.count() == 2
 
 
 def test_listings_without_a_size_use_the_merchants_default(merchant, wine):
@@ -246,4 +246,4 @@ def test_a_listing_whose_title_loses_its_unusual_size_leaves_that_wine(merchant,
     take(merchant, ask("Ch. Montrose 2016 Magnum", "400.00"))
     take(merchant, ask("Ch. Montrose 2016", "190.00", minutes=1))
     assert Listing.objects.get().wine == wine
-    assert Offer.objects.get(wine=magnum).price_usd == 400
+    assert AnyOffer.objects.get(wine=magnum).price_usd == 400

@@ -9,7 +9,7 @@ from django.db import connection
 
 from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED
 from pricing.listings import recording
-from pricing.models import HeldPrice, Listing, Offer
+from pricing.models import AnyOffer, HeldPrice, Listing
 from pricing.offers import services as offers_services
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
@@ -49,7 +49,7 @@ def types():
 
 def offered():
     """Single bottles offered now, by any merchant."""
-    wine_ids = set(Offer.objects.values_list("wine", flat=True))
+    wine_ids = set(AnyOffer.objects.values_list("wine", flat=True))
     offers = load_offers(wine_ids).in_stock(Shopper(), *wine_ids)
     return [(offer.wine_id, str(offer.price)) for offer in offers if not offer.terms]
 
@@ -57,7 +57,7 @@ def offered():
 def test_a_withdrawal_ends_the_offer_and_publishes_an_event(merchant, wine):
     make_offer(merchant, wine, "189.00")
     assert withdraw(merchant) == [wine.pk]
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.withdrawn_at, str(offer.price_usd)) == (NOW + HOUR, "189.00")
     assert offered() == []
     [message] = published()
@@ -97,7 +97,7 @@ def test_a_return_at_the_same_price_is_no_price_change(merchant, wine):
     outcome = record(merchant, "189.00", 2)
     assert outcome.verdict is PriceVerdict.RETURNED
     assert types() == [OFFER_WITHDRAWN, OFFER_RETURNED]
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.withdrawn_at, offer.occurred_at, offer.event_id) == (None, NOW + 2 * HOUR, outcome.event_id)
     assert offered() == [(wine.pk, "189.00")]
 
@@ -109,7 +109,9 @@ def test_a_return_at_another_price_is_a_price_change_too(merchant, wine):
     assert outcome.verdict is PriceVerdict.APPLIED
     assert types() == [OFFER_WITHDRAWN, PRICE_CHANGED, OFFER_RETURNED]
     changed, returned = published()[1:]
-    assert returned["body"]["price_event_id"] == changed["event_id"] == outcome.event_id == Offer.objects.get().event_id
+    assert (
+        returned["body"]["price_event_id"] == changed["event_id"] == outcome.event_id == AnyOffer.objects.get().event_id
+    )
     assert returned["body"]["price_usd"] == changed["body"]["new_price_usd"]
     assert offered() == [(wine.pk, "154.00")]
 
@@ -169,7 +171,7 @@ def test_prices_and_withdrawals_of_the_same_wines_at_once_never_deadlock(merchan
     with ThreadPoolExecutor(4) as threads:
         for done in [threads.submit(work, number) for number in range(4)]:
             done.result(timeout=120)
-    final_states = {(offer.withdrawn_at is not None, offer.seen_at) for offer in Offer.objects.all()}
+    final_states = {(offer.withdrawn_at is not None, offer.seen_at) for offer in AnyOffer.objects.all()}
     assert final_states == {(True, NOW + 59 * HOUR)}
 
 
@@ -195,7 +197,7 @@ def test_a_listing_that_goes_takes_the_offer_with_it(merchant, wine):
     take(merchant, ask())
     go(merchant, "v1")
     assert offered() == []
-    assert (Offer.objects.get().withdrawn_at, whys()) == (NOW + timedelta(minutes=10), ["gone"])
+    assert (AnyOffer.objects.get().withdrawn_at, whys()) == (NOW + timedelta(minutes=10), ["gone"])
     assert take(merchant, ask(minutes=11))[0].outcome.verdict is PriceVerdict.RETURNED
     assert offered() == [(wine.pk, "189.00")]
 

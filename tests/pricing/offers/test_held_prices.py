@@ -3,7 +3,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.models import HeldPrice, Offer, Wine
+from pricing.models import AnyOffer, HeldPrice, Wine
 from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceVerdict
@@ -24,7 +24,7 @@ def held(merchant, wine):
 def test_a_released_price_is_the_price_and_announced(held):
     outcome = release_held_prices.release(held_id=held.pk, by="7", now=NOW + 2 * HOUR)
     assert outcome.verdict is PriceVerdict.APPLIED
-    assert Offer.objects.get().price_usd == Decimal("9.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("9.00")
     [message] = published()
     assert message["body"]["old_price_usd"] == Decimal("189.00")
     assert message["attributes"] == {"released_by": "7"}
@@ -41,7 +41,7 @@ def test_a_price_is_released_once(held):
 def test_a_rejected_price_leaves_no_trace_in_offers_or_events(held):
     assert release_held_prices.reject(held_id=held.pk)
     assert release_held_prices.release(held_id=held.pk, by="7", now=NOW) is None
-    assert Offer.objects.get().price_usd == Decimal("189.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("189.00")
     assert published() == []
 
 
@@ -49,7 +49,7 @@ def test_a_price_released_after_a_newer_one_arrived_is_history(held, merchant):
     record_observations(merchant=merchant, observations=[seen("150.00", NOW + 2 * HOUR)], attributes={}, now=NOW)
     outcome = release_held_prices.release(held_id=held.pk, by="7", now=NOW)
     assert outcome.verdict is PriceVerdict.STALE
-    assert Offer.objects.get().price_usd == Decimal("150.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("150.00")
 
 
 def test_a_price_of_a_wine_retired_meanwhile_stays_held(held, wine):
@@ -68,4 +68,4 @@ def test_a_price_that_is_rejected_while_its_release_waits_for_the_wine_is_not_pu
 
     monkeypatch.setattr(Wine.objects, "select_for_update", reject_first)
     assert release_held_prices.release(held_id=held.pk, by="7", now=NOW + 2 * HOUR) is None
-    assert (Offer.objects.get().price_usd, published()) == (Decimal("189.00"), [])
+    assert (AnyOffer.objects.get().price_usd, published()) == (Decimal("189.00"), [])

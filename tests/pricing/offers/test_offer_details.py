@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.models import HeldPrice, Offer
+from pricing.models import AnyOffer, HeldPrice
 from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS, usable_details
 from pricing.offers.release_held_prices import release
 from pricing.offers.selectors import load_offers
@@ -45,7 +45,7 @@ def test_a_detail_of_a_held_price_reaches_the_offer_when_it_is_released(merchant
     send(merchant, wine, "100", 0)
     assert send(merchant, wine, "1", 1, **{name: example(name, 1)}) == UNKNOWN_DETAILS
     release(held_id=HeldPrice.objects.get().pk, by="dora", now=NOW)
-    assert getattr(Offer.objects.get(), name) == example(name, 1)
+    assert getattr(AnyOffer.objects.get(), name) == example(name, 1)
 
 
 def test_a_misspelt_detail_is_an_error(merchant, wine):

@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.observed import published, seen
@@ -34,7 +34,7 @@ def test_the_second_writer_of_an_offer_sees_what_the_first_committed_while_it_wa
     first.finish()
     second.finish()
     assert published()[1]["body"]["old_price_usd"] == Decimal("189.00")
-    assert Offer.objects.get().price_usd == Decimal("150.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("150.00")
 
 
 def test_writers_of_different_wines_do_not_wait_for_each_other(merchant, wine):

@@ -7,7 +7,7 @@ from django.test.utils import CaptureQueriesContext
 
 from jobs import outbox
 from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED
-from pricing.models import HeldPrice, Offer
+from pricing.models import AnyOffer, HeldPrice
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceVerdict
 from tests.helpers import cast
@@ -27,7 +27,7 @@ def record(merchant, *observations, attributes=None, **options):
 
 def test_the_first_price_makes_an_offer_and_an_event_without_an_old_price(merchant, wine):
     [outcome] = record(merchant, seen("189.00"), attributes={"request_id": "req_1"})
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert outcome.verdict is PriceVerdict.APPLIED
     assert (offer.price_usd, offer.occurred_at, offer.seen_at) == (Decimal("189.00"), NOW, NOW)
     assert (offer.event_id, offer.updated_at) == (outcome.event_id, NOW + 24 * HOUR)
@@ -50,7 +50,7 @@ def test_the_first_price_makes_an_offer_and_an_event_without_an_old_price(mercha
 def test_a_new_price_replaces_the_offer_and_names_the_old_one(merchant, wine):
     make_offer(merchant, wine, "189.00")
     record(merchant, seen("154.00", NOW + HOUR))
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (offer.price_usd, offer.occurred_at) == (Decimal("154.00"), NOW + HOUR)
     [message] = published()
     assert (message["body"]["old_price_usd"], message["body"]["new_price_usd"]) == (
@@ -62,7 +62,7 @@ def test_a_new_price_replaces_the_offer_and_names_the_old_one(merchant, wine):
 def test_the_same_price_again_is_no_event_but_was_seen(merchant, wine):
     before = make_offer(merchant, wine, "189.00")
     [outcome] = record(merchant, seen("189.00", NOW + HOUR))
-    offer = Offer.objects.get()
+    offer = AnyOffer.objects.get()
     assert (outcome.verdict, outcome.event_id) == (PriceVerdict.UNCHANGED, None)
     assert (offer.seen_at, offer.occurred_at, offer.event_id) == (NOW + HOUR, NOW, "evt_first")
     assert offer.updated_at == before.updated_at
@@ -71,10 +71,10 @@ def test_the_same_price_again_is_no_event_but_was_seen(merchant, wine):
 
 def test_a_late_price_is_published_as_late_and_leaves_the_offer_alone(merchant, wine):
     make_offer(merchant, wine, "189.00")
-    before = Offer.objects.values().get()
+    before = AnyOffer.objects.values().get()
     [outcome] = record(merchant, seen("160.00", NOW - HOUR))
     assert outcome.verdict is PriceVerdict.STALE
-    assert Offer.objects.values().get() == before
+    assert AnyOffer.objects.values().get() == before
     [message] = published()
     assert (message["type"], message["event_id"]) == (LATE_PRICE_OBSERVED, outcome.event_id)
     assert message["body"]["new_price_usd"] == Decimal("160.00")
@@ -85,7 +85,7 @@ def test_a_price_from_before_the_last_confirmation_does_not_undo_it(merchant, wi
     record(merchant, seen("189.00", NOW + 2 * HOUR))
     [outcome] = record(merchant, seen("160.00", NOW + HOUR))
     assert outcome.verdict is PriceVerdict.STALE
-    assert Offer.objects.get().price_usd == Decimal("189.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("189.00")
 
 
 def test_a_jump_is_held_for_a_person_and_announced_to_nobody(merchant, wine):
@@ -94,7 +94,7 @@ def test_a_jump_is_held_for_a_person_and_announced_to_nobody(merchant, wine):
     assert (outcome.verdict, outcome.event_id) == (PriceVerdict.HELD, None)
     held = HeldPrice.objects.get()
     assert (held.price_usd, held.last_price_usd, held.occurred_at) == (Decimal(18900), Decimal(189), NOW + HOUR)
-    assert Offer.objects.get().price_usd == Decimal("189.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("189.00")
     assert published() == []
 
 
@@ -116,13 +116,13 @@ def test_two_prices_of_a_wine_in_a_batch_are_applied_in_time_order(merchant, win
         (Decimal("160.00"), Decimal("150.00")),
     ]
     assert [message["event_id"] for message in published()] == [o.event_id for o in reversed(outcomes)]
-    assert Offer.objects.get().price_usd == Decimal("150.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("150.00")
 
 
 def test_of_two_prices_with_one_time_the_first_in_the_batch_stays(merchant, wine):
     outcomes = record(merchant, seen("150.00"), seen("160.00"))
     assert [outcome.verdict for outcome in outcomes] == [PriceVerdict.APPLIED, PriceVerdict.STALE]
-    assert Offer.objects.get().price_usd == Decimal("150.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("150.00")
 
 
 def test_merchants_do_not_see_each_others_offers(merchant, wine):
@@ -131,7 +131,7 @@ def test_merchants_do_not_see_each_others_offers(merchant, wine):
     [outcome] = record(merchant, seen("5000.00", NOW))
     assert outcome.verdict is PriceVerdict.APPLIED
     assert published()[0]["body"]["old_price_usd"] is None
-    assert Offer.objects.get(merchant=other).price_usd == Decimal("100.00")
+    assert AnyOffer.objects.get(merchant=other).price_usd == Decimal("100.00")
 
 
 @pytest.mark.parametrize("retired", [False, True])
@@ -141,7 +141,7 @@ def test_an_unknown_or_retired_wine_refuses_the_whole_batch_and_names_the_observ
     with pytest.raises(UnknownWineError) as refusal:
         record(merchant, seen("154.00"), seen("154.00", wine_id="wn_1"))
     assert (refusal.value.index, refusal.value.wine_id) == (1, "wn_1")
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
     assert published() == []
 
 
@@ -155,7 +155,7 @@ def test_offers_and_messages_are_committed_together_or_not_at_all(merchant, wine
     monkeypatch.setattr(outbox, "publish_with", fails)
     with pytest.raises(ZeroDivisionError):
         record(merchant, seen("189.00"))
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
     assert published() == []
 
 
@@ -190,5 +190,5 @@ def test_inside_a_callers_transaction_nothing_is_visible_before_its_commit(merch
     with pytest.raises(UndoneError), transaction.atomic():
         record(merchant, seen("189.00"))
         raise UndoneError
-    assert not Offer.objects.exists()
+    assert not AnyOffer.objects.exists()
     assert published() == []

@@ -7,7 +7,7 @@ from uuid import uuid4
 import pytest
 from django.utils import timezone
 
-from pricing.models import Arrival, Merchant, Offer
+from pricing.models import AnyOffer, Arrival, Merchant
 from pricing.search import news, pages
 from tests.helpers.cast import alert, merchant, person, wine
 from tests.helpers.cellars.cast import bottle, cellar
@@ -42,7 +42,7 @@ def test_a_wine_is_new_if_it_is_in_stock_and_all_its_offers_arrived_this_week(st
     new(3, "Arrived long ago", days=8)
     offered("50", days=1, by=merchant(), of=titled(4, "First import"))
     offered("50", days=30, by=merchant("083", "La Cave"), of=new(5, "Known elsewhere"))
-    Offer.objects.filter(wine=new(6, "Sold out")).update(withdrawn_at=timezone.now())
+    AnyOffer.objects.filter(wine=new(6, "Sold out")).update(withdrawn_at=timezone.now())
     new(7, "Private", visibility="private")
     reduced(8, "Private too", "50", visibility="private")
     update()

@@ -12,7 +12,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from pricing.models import Merchant, Offer
+from pricing.models import AnyOffer, Merchant
 from tests.helpers.cast import alert, described, merchant, wine
 from tests.helpers.cellars.cast import bottle
 from tests.helpers.cellars.cast import cellar as cellar_of
@@ -71,7 +71,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
 @pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_each_offer_links_to_the_wine_at_the_shop(stranger: Client) -> None:
-    Offer.objects.filter(merchant="mch_082").update(url="https://www.shop-x.example/montrose?year=2016&size=75")
+    AnyOffer.objects.filter(merchant="mch_082").update(url="https://www.shop-x.example/montrose?year=2016&size=75")
     Merchant.objects.filter(pk="mch_083").update(website="https://cave.example")
     seen = page(stranger)
     links = [link for link in seen.all("a") if link["href"].startswith("https:")]
@@ -325,7 +325,7 @@ def test_the_link_in_emails_leads_to_the_shops_present_page_of_the_wine(stranger
     assert stranger.get(path)["Location"] == MONTROSE  # the shop has no page
     Merchant.objects.filter(pk="mch_083").update(website="https://cave.example/")
     assert stranger.get(path)["Location"] == "https://cave.example/"
-    Offer.objects.filter(merchant="mch_083").update(url="https://cave.example/montrose?a=1&b=2")
+    AnyOffer.objects.filter(merchant="mch_083").update(url="https://cave.example/montrose?a=1&b=2")
     assert stranger.get(path)["Location"] == "https://cave.example/montrose?a=1&b=2"
     left("083", days=1)
     assert stranger.get(path)["Location"] == "https://cave.example/montrose?a=1&b=2"

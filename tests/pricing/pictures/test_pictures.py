@@ -15,7 +15,7 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.testing import run_pending
 from pricing.fetching.robots import find_robots, save_robots
-from pricing.models import FetchHost, Merchant, Offer, Picture, Wine, WinePicture
+from pricing.models import AnyOffer, FetchHost, Merchant, Picture, Wine, WinePicture
 from pricing.offers.services import record_observations
 from pricing.pictures import scheduled_jobs
 from pricing.pictures.selectors import email_picture_url, find_pictures
@@ -30,7 +30,7 @@ pytestmark = pytest.mark.django_db(transaction=True)
 def offer(image_url: str, *, of: Wine | None = None, at: Merchant | None = None, usd: str = "20.00") -> None:
     """Offers a wine with a picture."""
     event = price(usd, of=of, at=at)
-    Offer.objects.filter(wine=event.wine_id, merchant=event.merchant_id).update(image_url=image_url)
+    AnyOffer.objects.filter(wine=event.wine_id, merchant=event.merchant_id).update(image_url=image_url)
 
 
 def run_job(name: str = "due-pictures") -> None:
@@ -159,7 +159,7 @@ def test_the_cheapest_merchants_picture_is_kept_while_it_is_offered(shop: Shop) 
     price("30.00", at=cheap, minutes=1)
     fetch_pictures()
     assert shop.paths == ["/cheap.jpg"]
-    Offer.objects.filter(merchant=cheap).update(withdrawn_at=timezone.now())
+    AnyOffer.objects.filter(merchant=cheap).update(withdrawn_at=timezone.now())
     fetch_pictures()
     assert shop.paths == ["/cheap.jpg", "/dear.jpg"]
 

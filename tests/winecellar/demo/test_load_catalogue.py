@@ -10,7 +10,7 @@ from django.db.models import Max, Sum
 from alerts.models import Alert
 from jobs.models import Delivery
 from pricing.currencies.old_rates import find_old_rates
-from pricing.models import Merchant, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.models import AnyOffer, Merchant, PriceHistory, Wine
 from pricing.search.news import list_news
 from tests.helpers import clean
 from winecellar.cellars.models import Cellar
@@ -25,7 +25,7 @@ pytestmark = pytest.mark.slow
 
 NOW = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
 NO_ROWS = LoadedRows(0, 0, 0, 0, 0, 0, 0)
-TABLES = (Alert, Merchant, Offer, PriceHistory, Wine, get_user_model())
+TABLES = (Alert, Merchant, AnyOffer, PriceHistory, Wine, get_user_model())
 
 
 @pytest.fixture(scope="module")
@@ -48,8 +48,8 @@ def rows():
 def test_loads_the_whole_catalogue(loaded):
     assert Wine.objects.count() == loaded.wines == len(catalogue.wines())
     assert Merchant.objects.count() == loaded.merchants == 5
-    assert Offer.objects.count() == sum(len(wine.sold_by) for wine in catalogue.wines())
-    assert Offer.objects.count() + SpecialOffer.objects.count() == loaded.offers == len(catalogue.listings())
+    assert AnyOffer.objects.count() == sum(len(wine.sold_by) for wine in catalogue.wines())
+    assert AnyOffer.objects.count() == loaded.offers == len(catalogue.listings())
     assert PriceHistory.objects.count() == loaded.past_prices > 5 * loaded.offers
     assert Alert.objects.count() == loaded.alerts == sum(map(len, catalogue.alerts().values()))
 
@@ -101,7 +101,7 @@ def test_loading_twice_changes_nothing(loaded):
 
 @pytest.mark.expensive
 def test_history_ends_with_the_current_price_and_each_price_has_its_own_event(loaded):
-    for offer in (*Offer.objects.all(), *SpecialOffer.objects.all()):
+    for offer in AnyOffer.objects.all():
         series = PriceHistory.objects.filter(wine_id=offer.wine_id, merchant_id=offer.merchant_id, terms=offer.terms)
         last = series.latest("observed_at")
         assert (last.price_usd, last.observed_at, last.event_id) == (offer.price_usd, offer.occurred_at, offer.event_id)
@@ -120,7 +120,7 @@ def test_a_deleted_alert_stays_deleted_and_a_changed_password_stays_changed(load
 
 
 def test_only_a_missing_offer_and_its_history_are_added_again(loaded):
-    offer = Offer.objects.get(wine_id="wn_4417", merchant_id="mch_082")
+    offer = AnyOffer.objects.get(wine_id="wn_4417", merchant_id="mch_082", terms="")
     PriceHistory.objects.filter(wine_id=offer.wine_id, merchant_id=offer.merchant_id).delete()
     offer.delete()
     again = load_catalogue(now=NOW)
@@ -139,7 +139,7 @@ def test_the_collector_and_the_operator_can_sign_in_and_the_others_cannot(loaded
 
 def test_every_alert_has_a_target_below_the_price_and_is_queued_for_its_first_check(loaded):
     for alert in Alert.objects.all():
-        offers = Offer.objects.filter(wine_id=alert.wine_id)
+        offers = AnyOffer.objects.filter(wine_id=alert.wine_id, terms="")
         if alert.merchant_id:
             offers = offers.filter(merchant_id=alert.merchant_id)
         assert Decimal("0.85") * min(o.price_usd for o in offers) < alert.target < min(o.price_usd for o in offers)

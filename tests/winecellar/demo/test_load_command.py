@@ -28,7 +28,7 @@ def test_the_followed_shops_own_spellings_are_matched_to_the_wines(transactional
         csv.writer(file).writerows([("title", "producer", "size", "price"), *rows])
     call_command("import_catalogue", shop.pk, str(path))
     assert "2016 Chateau Montrose, Saint-Estephe" in path.read_text()
-    assert {offer.wine_id for offer in shop.offers.all()} == {wine.id for wine in wines}
+    assert {offer.wine_id for offer in shop.all_offers.filter(terms="")} == {wine.id for wine in wines}
 
 
 @pytest.mark.soak

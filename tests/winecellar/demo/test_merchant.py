@@ -10,7 +10,7 @@ import pytest
 from django.utils import timezone
 
 from pricing.feeds.credentials import create_key
-from pricing.models import FeedKey, Offer
+from pricing.models import AnyOffer, FeedKey
 from pricing.models import Merchant as MerchantRow
 from tests.helpers.cast import wine
 from winecellar.demo.data import catalogue
@@ -214,7 +214,7 @@ def sent_price(price, wine="wn_4417"):
 def test_real_feed_accepts_one_price_and_a_batch(shop):
     first = shop.post(write_body([sent_price("150.00")]), idempotency_key="a")
     assert (first.status, first.body["accepted"], first.body["duplicate"]) == (202, 1, False)
-    assert Offer.objects.get(wine_id="wn_4417", merchant_id=QUENBY).event_id == first.body["results"][0]["event_id"]
+    assert AnyOffer.objects.get(wine_id="wn_4417", merchant_id=QUENBY).event_id == first.body["results"][0]["event_id"]
     batch = [sent_price("151.00"), sent_price("200.00", wine="wn_5101")]
     second = shop.post(write_body(batch), idempotency_key="b")
     assert (second.status, second.body["accepted"]) == (202, 2)
@@ -241,7 +241,7 @@ def test_simulated_merchant_works_with_the_real_feed(shop):
     totals = counters.totals
     assert (totals.accepted, totals.events, totals.unchanged, totals.refused) == (2, 1, 1, 0)
     assert (totals.retries, totals.duplicates) == (1, 1)
-    assert Offer.objects.get(wine_id="wn_4417", merchant_id=QUENBY).event_id in counters.accepted()
+    assert AnyOffer.objects.get(wine_id="wn_4417", merchant_id=QUENBY).event_id in counters.accepted()
 
 
 def test_new_feed_keys_replace_only_those_of_the_demo(transactional_db):

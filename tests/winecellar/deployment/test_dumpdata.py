@@ -44,7 +44,7 @@ def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest
         dumps.restore(PREVIOUS_RELEASE, databases.url(SOURCE))
         with dumps.at_its_time(databases.url(SOURCE)), databases.connected_to(SOURCE):
             call_command("migrate", verbosity=0)
-            # The newest offer is a special one, whose ID Django does not look at when it resets the sequence.
+            # The newest offer is in the partition that does not own the sequence.
             connection.cursor().execute("UPDATE pricing_specialoffer SET id = nextval('pricing_offer_id_seq')")
             call_command("dumpdata", *PORTABLE, output=str(path))
         with databases.connected_to(COPY):
@@ -84,5 +84,4 @@ def test_new_rows_of_the_copy_get_ids_that_no_loaded_row_has(dump: Path) -> None
 
 def test_each_offer_is_dumped_once(dump: Path) -> None:
     dumped = Counter(row["model"] for row in json.loads(dump.read_text()))
-    offers = dumped["pricing.anyoffer"] + dumped["pricing.offer"] + dumped["pricing.specialoffer"]
-    assert query(SOURCE, "SELECT count(*) FROM pricing_anyoffer") == [(offers,)]
+    assert query(SOURCE, "SELECT count(*) FROM pricing_anyoffer") == [(dumped["pricing.anyoffer"],)]

@@ -1,4 +1,6 @@
-"""Released programs use the partitions of offers by their own names, so their rights must stay."""
+"""The previous release uses the partitions of offers by their own names, so their rights must stay."""
+
+# Remove after 0.15.0: 0.14.0 reads the partitions.
 
 import os
 import subprocess

@@ -25,11 +25,11 @@ from pricing.following.sources import services as sources
 from pricing.following.sources.checks import check_source
 from pricing.history import rebuilding
 from pricing.models import (
+    AnyOffer,
     Correction,
     FollowedBottle,
     Listing,
     Merchant,
-    Offer,
     PageHost,
     PriceHistory,
     PriceSource,
@@ -149,7 +149,7 @@ def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(acting: As, op
         read_page(page.pk)
         upkeep.settle_page(page.pk)
     assert FollowedBottle.objects.get().listing_id
-    assert Offer.objects.filter(merchant__sources=source).count() == 3
+    assert AnyOffer.objects.filter(merchant__sources=source).count() == 3
     assert Alert.live.count() == 1
 
 

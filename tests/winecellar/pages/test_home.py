@@ -11,7 +11,7 @@ from django.test import Client
 from django.utils import timezone
 
 from pricing.feeds.credentials import create_key, create_secret, revoke
-from pricing.models import Offer, Wine
+from pricing.models import AnyOffer, Wine
 from tests.helpers.cast import alert, merchant, person, wine, with_app
 from tests.helpers.cellars.cast import bottle
 from tests.helpers.cellars.cast import cellar as cellar_of
@@ -77,8 +77,8 @@ def test_order_and_threshold_of_the_drops_follow_the_prices_shown(stranger: Clie
         fell(number, "100", now)
     project()
     refresh_price_drops()
-    Offer.objects.filter(wine=wine("1")).update(price_usd="99.95")
-    Offer.objects.filter(wine=wine("2")).update(price_usd="95")
+    AnyOffer.objects.filter(wine=wine("1")).update(price_usd="99.95")
+    AnyOffer.objects.filter(wine=wine("2")).update(price_usd="95")
     assert re.findall(r"(\d+)% less", drops(stranger)) == ["30", "5"]
     assert "Cru 1" not in drops(stranger)
 
@@ -88,9 +88,9 @@ def test_a_drop_that_is_over_is_not_shown(stranger: Client) -> None:
     fell("1", "100", "50")
     project()
     refresh_price_drops()
-    Offer.objects.update(price_usd="101")
+    AnyOffer.objects.update(price_usd="101")
     assert "Cru 1" not in drops(stranger)
-    Offer.objects.update(price_usd="50", withdrawn_at=timezone.now())
+    AnyOffer.objects.update(price_usd="50", withdrawn_at=timezone.now())
     assert "Cru 1" not in drops(stranger)
 
 
@@ -107,7 +107,7 @@ def test_a_new_account_sees_the_next_steps(as_alice: Client) -> None:
 @pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_wines_at_my_price_are_shown_with_a_link_to_the_shop(as_alice: Client) -> None:
-    Offer.objects.update(url="https://shop.example/montrose")
+    AnyOffer.objects.update(url="https://shop.example/montrose")
     alert("165", state="fired")
     alert("140")
     alert("150", state="fired")  # the price has gone up since

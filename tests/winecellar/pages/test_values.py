@@ -9,7 +9,7 @@ from django.test import Client
 
 from alerts.deliver.digest.content import DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.models import Alert, Digest
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.cast import NOW, alert
 from tests.helpers.pages.cellar import days_ago
 from tests.helpers.pages.html import Page
@@ -31,7 +31,7 @@ def at(time: datetime) -> str:
 @pytest.mark.usefixtures("cellar")
 def test_the_offers_and_prices_of_a_wine(stranger: Client) -> None:
     since, seen = (days_ago(3), days_ago(10)), (days_ago(0.5), days_ago(1.5))
-    offers = Offer.objects.all()
+    offers = AnyOffer.objects.all()
     offers.filter(merchant="mch_082").update(occurred_at=since[0], seen_at=seen[0], tax="excluded")
     offers.filter(merchant="mch_083").update(occurred_at=since[1], seen_at=seen[1], tax="included")
     offers.filter(merchant="mch_083").update(native_price="140.00", native_currency="EUR")

@@ -9,7 +9,7 @@ from django.core.management import CommandError, call_command
 from django.utils import timezone
 
 from jobs.models.dead_letters import AuditEntry
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.pages.html import Page
 from tests.helpers.purchases.cast import buy, buyer, state_of, stock, work
 from tests.helpers.purchases.operators import operator, unclear
@@ -126,7 +126,7 @@ def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserv
     buy(buyer(provider), item, 3)
     client = operator("change_stockitem", "view_stockitem", "add_stockitem")
     page = f"/admin/purchases/stockitem/{item.pk}/change/"
-    Offer.objects.update(price_usd="160.00")
+    AnyOffer.objects.update(price_usd="160.00")
     assert 'value="160.00"' in client.get(page).content.decode(), "the price in the merchant's feed"
     form: dict[str, Any] = {"on_hand": 2, "price": "150.00", "currency": "USD"}
     assert client.post(page, form).status_code == 200

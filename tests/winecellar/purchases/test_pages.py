@@ -12,7 +12,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from pricing.models import Merchant, Offer
+from pricing.models import AnyOffer, Merchant
 from tests.helpers.cast import ADDRESS, NOW, person, wine
 from tests.helpers.pages.html import Page
 from tests.helpers.purchases.cast import buy, buyer, later, state_of, stock, upkeep_now, work
@@ -180,7 +180,7 @@ def test_a_buyer_confirms_their_age(provider: PaymentServer) -> None:
 
 def test_tax_is_added_to_a_price_without_it(provider: PaymentServer) -> None:
     item = stock(12, "100.05")
-    Offer.objects.update(tax="excluded")
+    AnyOffer.objects.update(tax="excluded")
     Seller.objects.update(tax_percent="19")
     client = signed_in(buyer(provider))
     page = read(client.get(f"/buy/{item.pk}?quantity=2"))
@@ -193,13 +193,13 @@ def test_tax_is_added_to_a_price_without_it(provider: PaymentServer) -> None:
 def test_a_price_that_an_operator_enters_includes_tax(provider: PaymentServer) -> None:
     item = stock(12, "100.00")
     Merchant.objects.update(tax="excluded")
-    Offer.objects.update(tax="excluded")
+    AnyOffer.objects.update(tax="excluded")
     Seller.objects.update(tax_percent="19")
     client = signed_in(buyer(provider))
     for price, shown, offered in (("119.00", "$119.00", "100.00"), ("120.00", "$120.00", "120.00")):
         stock(12, price)
         assert read(client.get(f"/buy/{item.pk}")).facts["Total with tax"] == shown
-        assert Offer.objects.get().price_usd == Decimal(offered), "the same price with tax changes nothing"
+        assert AnyOffer.objects.get().price_usd == Decimal(offered), "the same price with tax changes nothing"
 
 
 SPOILT = [

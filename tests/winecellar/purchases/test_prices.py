@@ -8,7 +8,7 @@ from django.core.exceptions import ValidationError
 from django.test import Client
 from django.utils import timezone
 
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.cast import merchant, wine
 from tests.helpers.pages.html import Page
 from tests.helpers.pricing.observed import load_rates
@@ -23,9 +23,9 @@ pytestmark = pytest.mark.django_db(transaction=True)
 
 def test_stock_of_a_wine_makes_an_offer_at_its_price(provider: PaymentServer) -> None:
     stock(price="154.00")
-    assert Offer.objects.get().price_usd == Decimal("154.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("154.00")
     stock(price="149.00")
-    assert Offer.objects.get().price_usd == Decimal("149.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("149.00")
     seen = Page(Client().get("/wines/wn_4417").content.decode())
     assert seen.words.count("$149.00") >= 2  # the best price, and the offer
     assert "$154.00" not in seen.words.partition("Price history")[0]
@@ -33,7 +33,7 @@ def test_stock_of_a_wine_makes_an_offer_at_its_price(provider: PaymentServer) ->
 
 def test_a_new_price_of_the_offer_is_the_price_to_buy_at(provider: PaymentServer) -> None:
     item, alice = stock(price="154.00"), buyer(provider)
-    Offer.objects.update(price_usd="140.00")
+    AnyOffer.objects.update(price_usd="140.00")
     assert selectors.get_item(item.pk).price == Decimal("140.00")
     with pytest.raises(TotalChangedError):
         buy(alice, item)  # at the price that the page showed before
@@ -47,7 +47,7 @@ def test_a_new_price_of_the_offer_is_the_price_to_buy_at(provider: PaymentServer
 def test_an_offer_in_another_currency_is_charged_in_it(provider: PaymentServer) -> None:
     load_rates((timezone.now().date() - timedelta(days=1)).isoformat(), USD="1.1")
     item = stock(price="100.00", currency="EUR")
-    assert Offer.objects.get().price_usd == Decimal("110.00")
+    assert AnyOffer.objects.get().price_usd == Decimal("110.00")
     found = selectors.get_item(item.pk)
     assert (found.price, found.currency) == (Decimal("100.00"), "EUR")
     buy(buyer(provider), found)
@@ -56,7 +56,7 @@ def test_an_offer_in_another_currency_is_charged_in_it(provider: PaymentServer) 
 
 def test_stock_without_an_offer_has_a_price_of_its_own(provider: PaymentServer) -> None:
     item = stock(price="154.00")
-    Offer.objects.update(price_usd="1.00", withdrawn_at=timezone.now())
+    AnyOffer.objects.update(price_usd="1.00", withdrawn_at=timezone.now())
     assert selectors.get_item(item.pk).price == Decimal("154.00")
     assert buy(buyer(provider), item).unit_price == Decimal("154.00")
 
@@ -68,7 +68,7 @@ def test_an_invalid_price_changes_neither_the_stock_nor_the_offer(
     stock(price="154.00")
     with pytest.raises(ValidationError):
         stock(price=price, currency=currency)
-    assert StockItem.objects.get().price == Offer.objects.get().price_usd == Decimal("154.00")
+    assert StockItem.objects.get().price == AnyOffer.objects.get().price_usd == Decimal("154.00")
 
 
 def test_a_wine_that_is_no_longer_listed_gets_no_stock(provider: PaymentServer) -> None:
@@ -82,11 +82,11 @@ def test_a_wine_that_is_no_longer_listed_gets_no_stock(provider: PaymentServer) 
 def test_the_wines_page_says_which_offers_can_be_bought_here(provider: PaymentServer) -> None:
     item = stock(3)
     other = merchant("083", "La Cave du Pont")
-    Offer.objects.create(
+    AnyOffer.objects.create(
         merchant=other, wine=wine(), price_usd="160.00", occurred_at=timezone.now(), seen_at=timezone.now(),
         event_id="evt_1", url="https://cave.example/montrose",
     )  # fmt: skip
-    Offer.objects.exclude(merchant=other).update(url="https://x.example/montrose")
+    AnyOffer.objects.exclude(merchant=other).update(url="https://x.example/montrose")
     page = Page(Client().get("/wines/wn_4417").content.decode())
     here, there = page.table("Shop")
     assert here[0].startswith("Merchant X x.example 3 in stock · checked")

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from pricing.history import moved_prices
 from pricing.listings import state
 from pricing.models import AnyOffer, HeldPrice, Listing, Wine
-from pricing.models.offers import NEXT_OFFER_ID
 from pricing.names.listed import with_terms_of_title
 from pricing.terms import PLAIN
 
@@ -41,5 +40,5 @@ def _give_terms(wine: Wine, listings: Sequence[Listing]) -> None:
     HeldPrice.objects.filter(wine=wine, merchant=merchant, terms=PLAIN).update(terms=terms, tax=listing.tax)
     # An import may have been here first, and published the offer on its terms.
     if not AnyOffer.objects.filter(wine=wine, merchant=merchant, terms=terms).exists():
-        plain.update(terms=terms, tax=listing.tax, id_in_partition=NEXT_OFFER_ID)
+        plain.update(terms=terms, tax=listing.tax)
     plain.delete()

@@ -160,15 +160,15 @@ def test_the_link_in_the_email_unsubscribes_with_one_click() -> None:
 def test_only_a_lower_best_price_counts_as_a_drop(change: str, expected: int) -> None:
     fell()
     price_alert = watcher()
-    from pricing.models import Offer
+    from pricing.models import AnyOffer
 
     match change:
         case "paused":
             Alert.objects.filter(pk=price_alert.pk).update(state="paused")
         case "gone":
-            Offer.objects.update(withdrawn_at=SLOT)
+            AnyOffer.objects.update(withdrawn_at=SLOT)
         case "dearer elsewhere":
-            Offer.objects.create(
+            AnyOffer.objects.create(
                 wine=wine(), merchant=merchant("2", "Dear"), price_usd="300.00",
                 occurred_at=SLOT - 30 * DAY, event_id="e", seen_at=SLOT,
             )  # fmt: skip

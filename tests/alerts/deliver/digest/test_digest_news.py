@@ -13,7 +13,7 @@ from django.utils import timezone
 from alerts.deliver.digest import content, generate
 from alerts.models import Digest, DigestWeek
 from jobs.worker.process.draining import drain
-from pricing.models import ExchangeRate, Merchant, Offer, Wine
+from pricing.models import AnyOffer, ExchangeRate, Merchant, Wine
 from pricing.search import my_producers
 from tests.helpers.alerts.digests import make, parts
 from tests.helpers.cast import alert, merchant, person, wine
@@ -134,9 +134,9 @@ def test_the_prices_are_those_of_the_readers_currency_and_country():
 def test_lines_are_brought_up_to_date_before_the_email_is_sent():
     own()
     make_now()
-    Offer.objects.filter(wine="wn_1").update(withdrawn_at=timezone.now())
-    Offer.objects.filter(wine="wn_2").update(price_usd="55")
-    Offer.objects.filter(wine="wn_3").update(price_usd="99")
+    AnyOffer.objects.filter(wine="wn_1").update(withdrawn_at=timezone.now())
+    AnyOffer.objects.filter(wine="wn_2").update(price_usd="55")
+    AnyOffer.objects.filter(wine="wn_3").update(price_usd="99")
     Wine.objects.filter(pk="wn_4").update(retired_at=timezone.now())
     assert [price for _, price in lines()] == ["$55.00"]
 
@@ -144,7 +144,7 @@ def test_lines_are_brought_up_to_date_before_the_email_is_sent():
 def test_no_email_is_sent_if_only_other_producers_are_left():
     own()
     make_now()
-    Offer.objects.filter(wine__in=["wn_2", "wn_4"]).update(withdrawn_at=timezone.now())
+    AnyOffer.objects.filter(wine__in=["wn_2", "wn_4"]).update(withdrawn_at=timezone.now())
     drain()
     assert not mail.outbox
     assert not Digest.objects.exists()

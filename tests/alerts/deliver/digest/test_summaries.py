@@ -19,7 +19,7 @@ from jobs.errors import UnknownOutcomeError
 from jobs.messages import Message
 from jobs.models import Breaker
 from jobs.worker.process.draining import drain
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.alerts.digests import SLOT, fell, fenced, make, watcher
 from tests.helpers.alerts.market import sell
 from tests.helpers.alerts.outage import wait_for_end
@@ -163,8 +163,8 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
             created_at=SLOT - timedelta(days=1),
         )
     assert make() == 1
-    Offer.objects.filter(wine=wine()).update(price_usd="170.00", seen_at=timezone.now())
-    Offer.objects.filter(wine=wine("2")).update(price_usd="95.00")
+    AnyOffer.objects.filter(wine=wine()).update(price_usd="170.00", seen_at=timezone.now())
+    AnyOffer.objects.filter(wine=wine("2")).update(price_usd="95.00")
     drain()
     (message,) = mail.outbox
     text = " ".join(str(message.body).split())

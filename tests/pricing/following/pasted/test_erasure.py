@@ -10,7 +10,7 @@ from alerts.models import Alert
 from jobs.testing import run_job
 from pricing import labels
 from pricing.following.pasted import checks, publishing
-from pricing.models import FollowedBottle, Offer, PastedPage, Wine
+from pricing.models import AnyOffer, FollowedBottle, PastedPage, Wine
 from pricing.offers import store
 from tests.helpers import cast
 from tests.helpers.pasted.markup import offer, show
@@ -114,7 +114,7 @@ def test_a_public_offer_gets_the_link_of_another_user(site):
     erase()
     assert columns_with_marker() == set()
     assert link_for_visitors(site) == plain_url
-    assert Offer.objects.get(withdrawn_at=None).price_usd == 154
+    assert AnyOffer.objects.get(withdrawn_at=None).price_usd == 154
     show(site, offer("110"))
     assert "$110.00" in next_day()[-1]
 

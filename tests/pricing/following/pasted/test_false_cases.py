@@ -11,7 +11,7 @@ from pricing.following.product_pages.reader import extract_product
 from pricing.following.product_pages.visible import amounts
 from pricing.following.product_pages.wording import counts
 from pricing.following.shops.sitemap import products, visits
-from pricing.models import AnyOffer, Arrival, FollowedBottle, Offer, PriceHistory
+from pricing.models import AnyOffer, Arrival, FollowedBottle, PriceHistory
 from tests.helpers.pasted.checks import forget_notices
 from tests.helpers.pasted.markup import offer, page, product, show
 from tests.helpers.pasted.unmarked import CART
@@ -97,11 +97,11 @@ def test_a_followed_shops_wine_whose_price_we_can_read_only_now_is_no_arrival(si
     site.shows("/sitemap.xml", urlset(*pages))
     with taking_instalments_for_bottles():
         source = follow(site.shows("/", page(heading="Home").encode()))
-    assert Offer.objects.count() == 1
+    assert AnyOffer.objects.count() == 1
 
     site.shows("/sitemap.xml", urlset(*pages, sell("Gamay")))
     check(source)
-    assert sorted(Offer.objects.values_list("wine__name", flat=True)) == [
+    assert sorted(AnyOffer.objects.values_list("wine__name", flat=True)) == [
         f"Hollin {grape}" for grape in ("Gamay", "Malbec", "Merlot", "Syrah")
     ]
     assert [arrival.wine.name for arrival in Arrival.objects.all()] == ["Hollin Gamay"]

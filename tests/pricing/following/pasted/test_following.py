@@ -16,14 +16,13 @@ from pricing.following.pasted import checks
 from pricing.following.shops import product_downloads
 from pricing.following.sources import services as sources
 from pricing.models import (
+    AnyOffer,
     FetchHost,
     FollowedBottle,
     HeldPrice,
     Listing,
     Merchant,
-    Offer,
     PriceSource,
-    SpecialOffer,
     Wine,
 )
 from tests.helpers import cast
@@ -47,7 +46,7 @@ def client():
 
 
 def in_stock():
-    return list(Offer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True))
+    return list(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True))
 
 
 @pytest.mark.expensive
@@ -72,7 +71,7 @@ def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
     assert not (Alert.objects.exists() or Wine.objects.exists() or Merchant.objects.exists())
     assert signed_in("bob").get(address).status_code == 404
     assert "Only you can see its price" in text_of(submit(client, address))
-    alert, found = Alert.objects.get(), Offer.objects.get()
+    alert, found = Alert.objects.get(), AnyOffer.objects.get()
     assert (alert.kind, alert.target, alert.wine.vintage, alert.wine.producer) == (
         "threshold",
         120,
@@ -83,7 +82,7 @@ def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
 
     assert next_day() == []
     assert shop.unchanged, "the page is not sent again"
-    assert Offer.objects.get().seen_at > found.seen_at
+    assert AnyOffer.objects.get().seen_at > found.seen_at
     shop.change(MONTROSE.title, price="119.00")
     [email] = next_day()
     assert "$119.00" in email
@@ -166,7 +165,7 @@ def test_a_page_that_has_changed_since_it_was_shown_is_not_confirmed(client, sit
 def test_a_price_can_be_corrected_to_a_case_and_again_later(client, site):
     url = show(site, offer("240.00"))
     follow_page(client, url, target="35", bottles="6")
-    case = SpecialOffer.objects.get()
+    case = AnyOffer.objects.exclude(terms="").get()
     assert (case.terms, case.price_usd, case.case_price) == ("case_6", 40, 240)
     assert "You already have this alert" in text_of(follow_page(client, url, target="35", bottles="6"))
     follow_page(client, url, target="35", bottles="3", size_ml="1500")
@@ -242,11 +241,11 @@ def test_a_shop_that_is_down_keeps_its_price_for_a_while(client, site, settings)
     assert (next_day(), in_stock()) == ([], [154])
     long_ago = timezone.now() - 2 * settings.PAGE_GRACE_PERIOD
     PriceSource.objects.update(succeeded_at=long_ago)
-    Offer.objects.update(occurred_at=long_ago, seen_at=long_ago)
+    AnyOffer.objects.update(occurred_at=long_ago, seen_at=long_ago)
     assert (next_day(), in_stock()) == ([], [154]), "we have not tried meanwhile"
     PriceSource.objects.update(failures=20)
     assert (next_day(), in_stock()) == ([], [])
-    assert Offer.objects.get().lapsed_at == Offer.objects.get().withdrawn_at
+    assert AnyOffer.objects.get().lapsed_at == AnyOffer.objects.get().withdrawn_at
     show(site, offer())
     assert (next_day(), in_stock()) == ([], [154])
 
@@ -300,7 +299,7 @@ def test_a_page_that_cannot_be_read_is_a_message(client, site, settings):
 @pytest.mark.slow
 def test_malformed_links_and_half_an_emoji_are_left_out(client, site):
     follow_page(client, show(site, offer(url="http://["), name=f"{NAME} \ud83c", image="http://[bad/1.jpg"))
-    assert (Wine.objects.get().full_name, Offer.objects.get().image_url) == (NAME, "")
+    assert (Wine.objects.get().full_name, AnyOffer.objects.get().image_url) == (NAME, "")
 
 
 @pytest.mark.expensive

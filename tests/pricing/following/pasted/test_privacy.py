@@ -24,11 +24,11 @@ from pricing.hooks.reparsing import reparse
 from pricing.listings import recording
 from pricing.listings.identifying.known_wines import list_without_keys
 from pricing.models import (
+    AnyOffer,
     Correction,
     FollowedBottle,
     Listing,
     Merchant,
-    Offer,
     PageHost,
     PriceHistory,
     PriceSource,
@@ -156,7 +156,7 @@ def test_an_alert_follows_its_public_listing_to_another_wine(site):
     corrections.move_listings(listing_ids=[Listing.objects.get().pk], wine_id="wn_4417", to_id=to, now=timezone.now())
     next_day()
     assert (Alert.live.get(user=cast.person()).wine_id, Alert.live.get(pk=other.pk).wine_id) == (to, "wn_4417")
-    assert Offer.objects.get().wine_id == to
+    assert AnyOffer.objects.get().wine_id == to
 
 
 @pytest.mark.expensive
@@ -191,7 +191,7 @@ def test_an_operators_stop_stays(site, what):
     if what == "page":
         detour = site.shows("/detour", status=302, headers={"Location": url})
         assert labels.PAGE_BLOCKED in text_of(signed_in("bob").get(paste(signed_in("bob"), detour)))
-    assert not Offer.objects.filter(withdrawn_at=None).exists()
+    assert not AnyOffer.objects.filter(withdrawn_at=None).exists()
     assert FollowedBottle.objects.get().missing_reason == labels.PAGE_BLOCKED
 
 

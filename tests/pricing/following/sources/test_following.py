@@ -25,7 +25,7 @@ from pricing.following.pasted import hosts
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.freshness.missing_prices import find_missing_prices
-from pricing.models import CatalogueFile, FetchHost, Merchant, Offer, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, FetchHost, Merchant, PriceSource
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, prices, row, shelf, taken
 from tests.helpers.catalogues.reading import workbook
@@ -71,7 +71,7 @@ def test_a_shop_is_followed_by_its_address(open_shop: OpenShop, system: str, pat
     assert prices() == {}, "a preview publishes nothing"
     assert follow(shop.address + path).succeeded_at
     assert prices() == {"wn_1": "20.00", "wn_3": "20.00"}
-    offer = Offer.objects.get(wine="wn_1")
+    offer = AnyOffer.objects.get(wine="wn_1")
     assert offer.url.startswith(shop.address) == (path != "/stock.csv")
     assert offer.merchant.name == ("127.0.0.1" if kind == "feed" else "Corner Cellars")
 
@@ -142,7 +142,7 @@ def test_a_preview_with_a_question_is_followed_once_it_is_answered(
     assert 'value="follow"' in operator.get(page).text
     assert "You now follow Hollin Wines." in operator.post(page, following, follow=True).text
     drain(SUBSCRIPTIONS)
-    assert Offer.objects.count() == 1
+    assert AnyOffer.objects.count() == 1
 
     operator.post(page, {"act": "pause"})
     assert "We won’t check this shop" in operator.post(page, {"act": "check"}, follow=True).text
@@ -183,7 +183,7 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
         shop = open_shop(system)
         shop.bottles = [ShopBottle("Cuvée 1 2019", "20.50", "Domaine Essai", options=options)]
         source = follow(shop)
-        prices = Offer.objects.filter(merchant=source.merchant).values_list("wine__size_ml", "price_usd")
+        prices = AnyOffer.objects.filter(merchant=source.merchant).values_list("wine__size_ml", "price_usd")
         assert {size: str(price) for size, price in prices} == {750: "20.50", 1500: "45.00"}
 
 
@@ -196,11 +196,11 @@ def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(
     shelf(3)
     shop = open_shop(system)
     source = follow(f"{shop.address}{path}")
-    seen_at = Offer.objects.get(wine="wn_1").seen_at
+    seen_at = AnyOffer.objects.get(wine="wn_1").seen_at
     file = source.file
     check(source)
     assert shop.unchanged
-    assert Offer.objects.get(wine="wn_1").seen_at > seen_at
+    assert AnyOffer.objects.get(wine="wn_1").seen_at > seen_at
     assert len(new_prices()) == 3
     with connection.cursor() as cursor:
         cursor.execute("SELECT count(*) FROM pricing_cataloguepiece")
@@ -422,7 +422,7 @@ def test_a_shop_that_moved_is_followed_at_its_new_address(open_shop: OpenShop) -
 def test_a_price_leads_back_to_the_list_that_we_downloaded(client: Client, open_shop: OpenShop) -> None:
     shelf(3)
     follow(open_shop())
-    history = load_event_history(Offer.objects.get(wine="wn_2").event_id)
+    history = load_event_history(AnyOffer.objects.get(wine="wn_2").event_id)
     assert history is not None
     [file] = [fact for fact in history.origin if fact.name == "Catalogue file"]
     page = staff(client, "view_cataloguefile").get(file.url).content.decode()
@@ -502,7 +502,7 @@ def test_a_preview_that_is_confirmed_days_later_is_imported(open_shop: OpenShop)
 def test_a_corrected_currency_counts_for_an_unchanged_list(open_shop: OpenShop) -> None:
     shelf(1)
     source = follow(open_shop(count=1, currency="EUR"))
-    assert Offer.objects.get().native_currency == "EUR"
+    assert AnyOffer.objects.get().native_currency == "EUR"
     Merchant.objects.update(currency="USD")
     check(source)
     assert prices() == {"wn_1": "20.00"}

@@ -24,7 +24,7 @@ from pricing.following.shops.sitemap import visits
 from pricing.following.sources import services, waiting
 from pricing.following.sources.checks import check_source
 from pricing.management.commands import follow_shop
-from pricing.models import FetchHost, Offer, PriceSource, SavedDownload
+from pricing.models import AnyOffer, FetchHost, PriceSource, SavedDownload
 from tests.helpers.catalogues.importing import shelf
 from tests.helpers.pictures.shop import Answer, open_shop
 from tests.helpers.pricing.admin import staff
@@ -154,7 +154,7 @@ def test_prices_have_the_time_at_which_the_list_was_begun(site):
     resumed_at = timezone.now()
     wait_to_the_end(source)
     assert source.file.as_of < resumed_at
-    assert Offer.objects.filter(native_price="18.00").count() == 3
+    assert AnyOffer.objects.filter(native_price="18.00").count() == 3
 
 
 @pytest.mark.slow

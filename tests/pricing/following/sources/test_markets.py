@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from pricing.feeds.credentials import create_key
 from pricing.following.sources import shop_facts
-from pricing.models import Merchant, Offer, PriceSource
+from pricing.models import AnyOffer, Merchant, PriceSource
 from tests.helpers.catalogues.importing import shelf
 from tests.helpers.sources.following import check, follow, preview, quoted
 from tests.helpers.sources.markets import LIST, market
@@ -32,7 +32,7 @@ def test_a_market_has_its_own_prices_currency_and_links(site, folder):
     about(site, currency="GBP")
     source = check(follow(market(site, folder, "52.00", "CAD")))
     assert (source.error, source.note, quoted()) == ("", "", {"wn_1": "52.00 CAD"})
-    assert (Offer.objects.get().url, source.stated["market"]) == (site.url(f"{folder}/products/one"), folder)
+    assert (AnyOffer.objects.get().url, source.stated["market"]) == (site.url(f"{folder}/products/one"), folder)
 
     for path in ("", f"{LIST}1", f"{LIST}2"):  # the market is closed
         site.shows(f"{folder}{path}", status=302, headers={"Location": path or "/"})

@@ -19,7 +19,7 @@ from pricing.feeds.credentials import create_key
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.scheduled_jobs import CLAIM_DUE
 from pricing.freshness.missing_prices import find_missing_prices
-from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
+from pricing.models import AnyOffer, ExchangeRate, Merchant, PriceSource
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import prices, shelf
 from tests.helpers.pages.html import Page, unindent
@@ -179,7 +179,7 @@ def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client
     with CaptureQueriesContext(connection) as one:
         (row,) = client.get("/shops").context["shops"]
     assert (row.wines, row.next_check) == (2, PriceSource.objects.get().due_at)
-    cast.alert(wine=Offer.objects.first().wine)
+    cast.alert(wine=AnyOffer.objects.first().wine)
     follow(open_shop("woocommerce").address)
     with CaptureQueriesContext(connection) as two:
         rows = {row.source: row for row in client.get("/shops").context["shops"]}

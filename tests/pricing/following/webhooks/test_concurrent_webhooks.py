@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter
 from pricing.feeds import credentials
-from pricing.models import FeedAnswer, Listing, Offer, RawBody
+from pricing.models import AnyOffer, FeedAnswer, Listing, RawBody
 from tests.helpers import cast
 from tests.helpers.feeds.retries import until_taken
 from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant
@@ -61,7 +61,7 @@ def test_different_webhooks_on_the_same_listings_at_once_are_all_taken() -> None
         minutes = [turn * 10 + 4, turn * 10 + 1, turn * 10 + 2, turn * 10 + (3 if turn % 3 == 0 else 5)]
         answers = at_once(4, lambda number, turn=turn, minutes=minutes: webhook(turn, number, minutes[number]))
         statuses.update(answer.status_code for answer in answers)
-        gone = {offer.withdrawn_at is not None for offer in Offer.objects.all()}
+        gone = {offer.withdrawn_at is not None for offer in AnyOffer.objects.all()}
         assert gone == {turn % 3 != 0}, turn
     assert statuses == {202: 4 * turns}
     assert not DeadLetter.objects.exists()
@@ -75,6 +75,6 @@ def test_64_copies_of_one_webhook_at_once_are_taken_once(body: bytes | None) -> 
     assert Counter(answer.status_code for answer in answers) == {202: 64}
     assert Counter(answer.json()["duplicate"] for answer in answers) == {False: 1, True: 63}
     assert FeedAnswer.objects.count() == RawBody.objects.count() == 1
-    assert (Offer.objects.count(), len(published()), DeadLetter.objects.count()) == (
+    assert (AnyOffer.objects.count(), len(published()), DeadLetter.objects.count()) == (
         (1, 1, 0) if body is None else (0, 0, 1)
     )

@@ -6,7 +6,7 @@ import pytest
 from django.core.management import call_command
 
 from pricing.listings.identifying import known_wines
-from pricing.models import LikelyDuplicate, Listing, Merchant, Offer, SpecialOffer, Wine, WineAlias, WineKey
+from pricing.models import AnyOffer, LikelyDuplicate, Listing, Merchant, Wine, WineAlias, WineKey
 from pricing.names import keys
 from tests.helpers import cast
 from tests.helpers.cast import NOW
@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 def pages():
     """Returns the current prices of each wine, by its name."""
     found = {}
-    for offer in Offer.objects.filter(withdrawn_at=None).select_related("wine").order_by("merchant"):
+    for offer in AnyOffer.objects.filter(withdrawn_at=None).select_related("wine").order_by("merchant"):
         found.setdefault(offer.wine.display_name, []).append(int(offer.price_usd))
     return found
 
@@ -57,7 +57,7 @@ def test_differently_named_products_of_one_shop_stay_apart(chunk, settings):
 
 def test_products_that_look_alike_get_different_ids():
     send("a", "1,Hermitage 2018,Ferrand,Red,,60", "2,Hermitage 2018,Ferrand,White,,70")
-    assert sorted(Offer.objects.values_list("wine__colour", "price_usd")) == [("red", 60), ("white", 70)]
+    assert sorted(AnyOffer.objects.values_list("wine__colour", "price_usd")) == [("red", 60), ("white", 70)]
 
 
 def test_a_listing_keeps_its_wine_when_its_title_is_reworded_and_the_wine_remembers_both():
@@ -119,7 +119,7 @@ def test_wines_without_keys_are_found_too(most, monkeypatch):
     monkeypatch.setattr(known_wines, "MAX_WITHOUT_KEYS", most)
     cast.wine()
     send("a", "1,Château Montrose St-Estèphe 2016,,,,150")
-    assert Offer.objects.get().wine_id == "wn_4417"
+    assert AnyOffer.objects.get().wine_id == "wn_4417"
 
 
 def test_the_job_gives_old_wines_keys_and_aliases_and_waiting_listings_their_wines():
@@ -133,7 +133,7 @@ def test_the_job_gives_old_wines_keys_and_aliases_and_waiting_listings_their_win
     Listing.objects.create(source_id="4", title="Solenne 2019", unclear="size: …", price=500, **old)
     run_job()
     assert pages() == {"Château Lestage 2016": [50], "Hollin Shiraz": [12]}
-    assert [(each.wine.display_name, each.terms) for each in SpecialOffer.objects.all()] == [
+    assert [(each.wine.display_name, each.terms) for each in AnyOffer.objects.exclude(terms="")] == [
         ("Solenne 2018", "gift_box")
     ]
     assert set(Wine.objects.values_list("keys_version", flat=True)) == {keys.VERSION}

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from pricing.models import Offer, Wine
+from pricing.models import AnyOffer, Wine
 from pricing.search import index as search_index
 from tests.helpers.cast import wine
 from tests.helpers.cellars.cast import SLOT, bottle, cellar, offered
@@ -193,7 +193,7 @@ def test_a_suggested_window_ignores_the_price_and_gives_way_to_the_owners_dates(
     row = bottle(wine(), name="Vietti Barolo")
     suggested = described(row)
     assert suggested.is_suggested
-    Offer.objects.update(price_usd=9)
+    AnyOffer.objects.update(price_usd=9)
     facts.describe_bottles([row.pk])
     assert described(row) == suggested
     Bottle.objects.update(drink_until=2027)

@@ -8,7 +8,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from pricing.models import Merchant, Offer, Wine
+from pricing.models import AnyOffer, Merchant, Wine
 from tests.helpers.cast import merchant, person, wine
 from tests.helpers.cellars.cast import SLOT, bottle, cellar, offered, valuation, value
 from tests.helpers.pages.html import Page
@@ -118,7 +118,7 @@ def test_only_current_offers_that_count_for_the_reader_are_used(alice: Client) -
     abroad = merchant("083", "La Cave")
     Merchant.objects.filter(pk=abroad.pk).update(delivers_to=["FR"])
     User.objects.update(country="US")
-    Offer.objects.filter(wine=listed(-1, "10")).update(withdrawn_at=SLOT)
+    AnyOffer.objects.filter(wine=listed(-1, "10")).update(withdrawn_at=SLOT)
     listed(1, "20", by=abroad), listed(3, "100")
     words = page_of(alice, unlisted()).words
     assert f"Estimate for the {VINTAGE}: $100.00 per bottle, going by {VINTAGE + 3}." in words

@@ -12,7 +12,7 @@ from django.conf import LazySettings
 from django.db import connection, transaction
 
 from jobs.errors import LockLostError
-from pricing.models import Availability, ExchangeRate, Offer, PriceHistory
+from pricing.models import AnyOffer, Availability, ExchangeRate, PriceHistory
 from pricing.money.reference_rates import reference_rates
 from tests.helpers.cast import merchant, wine
 from tests.helpers.cellars.cast import (
@@ -90,7 +90,7 @@ def test_an_offer_that_changed_after_the_slot_has_the_earlier_price_of_its_own_t
 def test_an_offer_that_was_withdrawn_after_the_slot_still_counts_that_night() -> None:
     offered("100.00")
     offered("120.00", by=merchant("083", "La Cave"))
-    Offer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(hours=1))
+    AnyOffer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(hours=1))
     bottle(wine())
     value()
     assert valuation().value == D("100.00")
@@ -115,12 +115,12 @@ def test_an_offer_counts_however_old_it_is_until_its_source_ends_it() -> None:
 def test_a_withdrawn_offer_counts_as_the_last_one_known_from_the_day_it_went() -> None:
     offered("100.00", hours=200)
     offered("120.00", by=merchant("083", "La Cave"), hours=200)
-    Offer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT - timedelta(days=3))
+    AnyOffer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT - timedelta(days=3))
     mine = bottle(wine())
     value()
     assert (lines()[mine.pk].unit_value, lines()[mine.pk].source) == (D("120.00"), Source.OFFER)
-    Offer.objects.update(withdrawn_at=SLOT - timedelta(days=2))
-    Offer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(days=1, hours=-3))
+    AnyOffer.objects.update(withdrawn_at=SLOT - timedelta(days=2))
+    AnyOffer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(days=1, hours=-3))
     value(SLOT + timedelta(days=1))
     line = list_valuation_lines(valuation(slot=SLOT + timedelta(days=1)))[0]
     assert (line.unit_value, line.source, line.seen_on) == (D("100.00"), Source.LAST_OFFER, NIGHT)
@@ -145,7 +145,7 @@ def test_an_offer_in_other_money_is_worth_itself_in_a_cellar_of_that_money_whate
         ExchangeRate.objects.create(currency="EUR", day=day, per_eur=1, source="ecb")
         ExchangeRate.objects.create(currency="USD", day=day, per_eur=D(rate), source="ecb")
     offered("125.00", hours=72)
-    Offer.objects.update(native_price=D("100.00"), native_currency="EUR")
+    AnyOffer.objects.update(native_price=D("100.00"), native_currency="EUR")
     bottle(wine(), inside=cellar(currency="EUR"), quantity=3)
     bottle(wine(), inside=cellar("bob", currency="USD"))
     value()
@@ -237,7 +237,7 @@ def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str
     offered("133.37", of=fresh)
     offered("0.01", of=magnum)
     offered("71.05", of=old, hours=24 * 90, seen=24 * 45)
-    Offer.objects.filter(wine=old).update(withdrawn_at=SLOT - timedelta(days=45))
+    AnyOffer.objects.filter(wine=old).update(withdrawn_at=SLOT - timedelta(days=45))
     asked = {
         fresh.pk: ShopPrice(D("133.37"), 750),
         magnum.pk: ShopPrice(D("0.01"), 1500),
@@ -390,4 +390,4 @@ def test_a_chunk_holds_no_lock_that_a_page_or_a_feed_waits_for() -> None:
 
     assert value(fenced=watched).cellars == 5
     assert set(done) == set(others)
-    assert Offer.objects.get().price_usd == D("100.00")
+    assert AnyOffer.objects.get().price_usd == D("100.00")

@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests.helpers.cast import wine
 from tests.helpers.cellars.cast import NIGHT, SLOT, bottle, cellar, offered, valuation, value
 from winecellar.cellars.models import Bottle, Valuation, ValuationLines
@@ -69,7 +69,7 @@ def test_the_first_source_that_has_a_value_counts(settings, price, known, amount
     mine = cellar(**settings)
     if price:
         offered(price[0], hours=24 * 200, seen=24 * price[1])
-        Offer.objects.update(withdrawn_at=SLOT - price[1] * DAY if price[1] else None)
+        AnyOffer.objects.update(withdrawn_at=SLOT - price[1] * DAY if price[1] else None)
     bottle(wine(), **known)
     (line,) = list_values(mine, now=SLOT)
     assert (line.unit_value, line.source) == (amount and D(amount), source)
@@ -119,7 +119,7 @@ def test_a_night_records_what_prices_added_but_not_what_matching_or_buying_did()
 def test_exchange_rates_count_only_for_prices_in_another_currency(rates):
     offered("100.00", hours=100)
     offered("50.00", of=wine("2", name="Latour"), hours=100)
-    Offer.objects.filter(wine=wine("2")).update(native_price=D("40.00"), native_currency="EUR")
+    AnyOffer.objects.filter(wine=wine("2")).update(native_price=D("40.00"), native_currency="EUR")
     bottle(wine(), inside=cellar(**EUROS))
     bottle(wine("2"), quantity=1000)
     value(SLOT - DAY)
@@ -136,7 +136,7 @@ def test_another_wine_or_size_is_no_change_of_price(change):
     bottle(wine())
     value()
     Bottle.objects.filter(pk=changed.pk).update(**change)
-    Offer.objects.filter(wine=wine()).update(price_usd=D("101.00"))
+    AnyOffer.objects.filter(wine=wine()).update(price_usd=D("101.00"))
     explained = compare_with_now(valuation(), list_values(cellar(), now=SLOT), now=SLOT).change
     assert explained.by_market == 1
     assert explained.amount("matched") == explained.total - 1

@@ -10,7 +10,7 @@ from jobs.testing import run_job
 from pricing.following.product_pages.markup import shop_name
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap import visits
-from pricing.models import Arrival, FollowedBottle, Listing, Offer, PastedPage, SitemapPage, Wine
+from pricing.models import AnyOffer, Arrival, FollowedBottle, Listing, PastedPage, SitemapPage, Wine
 from tests.helpers import cast
 from tests.helpers.pasted.markup import offer, page, product, tags
 from tests.helpers.pasted.sharing import MONTROSE, decide, readers
@@ -74,7 +74,7 @@ def test_a_followed_shops_listing_reaches_its_wine_with_its_alerts(site, monkeyp
     montrose, syrah = Listing.objects.order_by("title")
     assert ({montrose.source_id, syrah.source_id}, montrose.wine_id) == (set(before), "wn_4417")
     assert (syrah.wine_id, syrah.wine.name) == (before[syrah.source_id], "Hollin Syrah")
-    assert (Offer.objects.filter(withdrawn_at=None).count(), Arrival.objects.count()) == (3, 0)
+    assert (AnyOffer.objects.filter(withdrawn_at=None).count(), Arrival.objects.count()) == (3, 0)
 
 
 @with_database
