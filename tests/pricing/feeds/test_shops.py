@@ -37,7 +37,7 @@ def woo(document=None, **headers):
 
 
 def prices():
-    return {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.all()}
+    return {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.filter(terms="")}
 
 
 def kept():

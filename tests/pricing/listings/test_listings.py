@@ -197,7 +197,7 @@ def test_each_variant_of_a_product_is_a_listing(merchant, wine):
     assert list(AnyOffer.objects.exclude(terms="").values_list("wine", "terms", "price_usd")) == [
         (wine.pk, "case_6", Decimal("183.33"))
     ]
-    prices = {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.all()}
+    prices = {offer.wine_id: str(offer.price_usd) for offer in AnyOffer.objects.filter(terms="")}
     assert prices == {wine.pk: "189.00", magnum.pk: "400.00"}
 
 

@@ -183,7 +183,7 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
         shop = open_shop(system)
         shop.bottles = [ShopBottle("Cuvée 1 2019", "20.50", "Domaine Essai", options=options)]
         source = follow(shop)
-        prices = AnyOffer.objects.filter(merchant=source.merchant).values_list("wine__size_ml", "price_usd")
+        prices = AnyOffer.objects.filter(merchant=source.merchant, terms="").values_list("wine__size_ml", "price_usd")
         assert {size: str(price) for size, price in prices} == {750: "20.50", 1500: "45.00"}
 
 

@@ -17,9 +17,9 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 def pages():
-    """Returns the current prices of each wine, by its name."""
+    """Returns the current prices of single bottles of each wine, by its name."""
     found = {}
-    for offer in AnyOffer.objects.filter(withdrawn_at=None).select_related("wine").order_by("merchant"):
+    for offer in AnyOffer.objects.filter(terms="", withdrawn_at=None).select_related("wine").order_by("merchant"):
         found.setdefault(offer.wine.display_name, []).append(int(offer.price_usd))
     return found
 
