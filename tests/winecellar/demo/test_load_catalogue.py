@@ -48,7 +48,7 @@ def rows():
 def test_loads_the_whole_catalogue(loaded):
     assert Wine.objects.count() == loaded.wines == len(catalogue.wines())
     assert Merchant.objects.count() == loaded.merchants == 5
-    assert AnyOffer.objects.count() == sum(len(wine.sold_by) for wine in catalogue.wines())
+    assert AnyOffer.objects.filter(terms="").count() == sum(len(wine.sold_by) for wine in catalogue.wines())
     assert AnyOffer.objects.count() == loaded.offers == len(catalogue.listings())
     assert PriceHistory.objects.count() == loaded.past_prices > 5 * loaded.offers
     assert Alert.objects.count() == loaded.alerts == sum(map(len, catalogue.alerts().values()))
