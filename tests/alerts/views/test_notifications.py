@@ -296,7 +296,7 @@ def test_the_settings_cost_a_bounded_number_of_queries(alice: User, as_alice: Cl
 def test_without_csrf_nothing_changes(alice: User) -> None:
     client = Client(enforce_csrf_checks=True)
     client.force_login(alice)
-    for path in ("channels", "mail", "feed", "feed/close"):
+    for path in ("channels", "email", "feed", "feed/close"):
         assert client.post(f"{SETTINGS}/{path}").status_code == 403
     assert client.post("/notifications/read").status_code == 403
 

@@ -106,7 +106,7 @@ def test_the_limit_is_set_on_the_database_that_is_migrated(monkeypatch: pytest.M
     monkeypatch.setattr("winecellar.deployment.management.commands.migrate.connections", {"other": other})
     monkeypatch.setattr(migrate.Command, "handle", lambda *_, **__: limits.extend([limit(other), limit()]))
     with closing(other):
-        call_command("migrate", database="other", all_migrations=True, skip_checks=True)
+        call_command("migrate", database="other", skip_checks=True)
     assert limits == ["2s", "0"]
 
 

@@ -99,7 +99,8 @@ def _consume_bottle(cellar: Cellar, wine_id: str, points: int, note: str, at: da
 
 
 def _rate_wine(cellar: Cellar, wine_id: str, points: int, now: datetime) -> None:
-    wine_and_day = describe_wine_of(_find_bottle(cellar, wine_id)) | {"on": timezone.localdate(now)}
+    wine_and_day = describe_wine_of(_find_bottle(cellar, wine_id))
+    wine_and_day["on"] = timezone.localdate(now)
     add_note(cellar=cellar, details=NoteDetails(**wine_and_day, rating=points), now=now)
 
 
