@@ -52,7 +52,7 @@ def join_locked(
     return corrections
 
 
-def separate(*, wine_ids: Collection[str], from_id: str, now: datetime) -> Correction:
+def separate(*, wine_ids: Collection[str], from_id: str, now: datetime, is_automatic: bool = False) -> Correction:
     """Makes a family of their own of some members of a wine's family."""
     with transaction.atomic():
         wines = lock_families([from_id])
@@ -64,7 +64,7 @@ def separate(*, wine_ids: Collection[str], from_id: str, now: datetime) -> Corre
         target = wines[from_id] if wines[from_id] in moving else moving[0]
         what = str(target) if len(moving) == 1 else f"{target} and {count_of(len(moving) - 1, 'other')}"
         summary = labels.SEPARATED.format(wines=what, source=source)
-        correction = _record(Correction.Kind.PART, source, target, moving, summary, now)
+        correction = _record(Correction.Kind.PART, source, target, moving, summary, now, is_automatic=is_automatic)
         _move(moving, to=uuid4(), affected=wines.values(), now=now)
     return correction
 

@@ -372,7 +372,7 @@ def have_other_lwins(one: Description, other: Description) -> bool:
 
 def _is_other_cuvee(one: WineName, other: WineName) -> bool:
     """Returns whether names differ too much for one code. Shops also copy the barcode of an estate's first wine."""
-    missing, extra = one.words - other.spellings, other.words - one.spellings
+    missing, extra = one.words - other.name_words, other.words - one.name_words
     if missing and extra:
         return compare(one, other) < Likeness.DOUBTFUL
     is_second_wine = one.is_second_wine != other.is_second_wine or any(len(word) == 1 for word in missing | extra)
@@ -383,7 +383,7 @@ def has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
     """Returns whether the shop sells the wine under other words. Packaging, punctuation and order do not count."""
     name = product.description.name
     others = {other for source_id, other in wine.shop_names.items() if source_id != product.source_id}
-    return any(other.spellings != name.spellings or contradict(name, other) for other in others)
+    return any(other.name_words != name.name_words or contradict(name, other) for other in others)
 
 
 def price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:

@@ -8,7 +8,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from itertools import pairwise
 from typing import NamedTuple
@@ -24,6 +24,7 @@ _AS_WORDS = frozenset(
 )
 _MAY_BE_NAMES = frozenset({WordKind.PLACE, *GRAPES})
 _SILENT = frozenset({WordKind.FILLER, WordKind.PARTICLE, WordKind.WINE})
+_PHRASE_KINDS = frozenset({WordKind.PLACE, WordKind.CLASS, WordKind.TIER})
 _SPARKLING = frozenset({"brut", "extra brut", "brut nature"})
 _FORTIFIED = frozenset({"tawny", "LBV", "crusted", "fino", "manzanilla", "amontillado", "oloroso", "palo cortado"})
 _SHERRY_AGES = frozenset(spell_words("VOS VORS"))
@@ -57,6 +58,7 @@ class WineName(NamedTuple):
     given_names: Words  # and initials
     optional: Words
     spellings: Words  # every word of title and producer
+    name_words: Words  # the same, but a place, class or tier counts only as a whole: “Grand Cru” has no “grand”
     estates: Words  # château, domaine
     places: Words  # in the title, without those that contain another one
     origins: Words  # the same, with the category's
@@ -102,6 +104,8 @@ class _Producer(NamedTuple):
 @lru_cache(maxsize=20_000)
 def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bool = False) -> WineName:
     """Reads a name without vintage and size, as `titles.clean_title` returns it."""
+    if reordered := _put_estate_first(producer):
+        name, producer = name.replace(producer, reordered), reordered
     parts, maker, stated = split_name(name), _read_producer(producer), read_category(category)
     found: dict[WordKind | None, list[str]] = {}
     for part in parts:
@@ -134,6 +138,7 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
         given_names=values(WordKind.GIVEN_NAME) | maker.given_names,
         optional=values(WordKind.OPTIONAL),
         spellings=spellings,
+        name_words=maker.spellings.union(_spell_keeping_phrases(name, parts), *found.values()),
         estates=values(WordKind.ESTATE) or maker.estates,
         places=places,
         origins=origins,
@@ -150,6 +155,27 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
         is_second_wine=any(before.is_word and part.kind is WordKind.PARTICLE for before, part in pairwise(parts)),
         has_year=has_year,
     )
+
+
+@lru_cache(maxsize=2_000)
+def _put_estate_first(producer: str) -> str:
+    """Turns “Issan (Ch. d’)” into “Ch d Issan”, so that a place after it is no château. Returns "" for other names."""
+    parts = [part for part in split_name(producer) if part.kind not in _SILENT]
+    ending = next((part for part in reversed(parts) if part.value not in ("d", "l")), None)
+    if ending is None or ending is parts[0] or ending.kind is not WordKind.ESTATE:
+        return ""
+    return " ".join((*WORD.findall(producer[ending.start :]), producer[: ending.start].rstrip(" ,([-–/")))
+
+
+def _spell_keeping_phrases(text: str, parts: Iterable[Part]) -> Iterator[str]:
+    """Yields the words of a text. Those of one place, class or tier stay together."""
+    end = 0
+    for part in parts:
+        if part.kind in _PHRASE_KINDS:
+            yield from spell_words(text[end : part.start])
+            yield " ".join(spell_words(text[part.start : part.end]))
+            end = part.end
+    yield from spell_words(text[end:])
 
 
 @lru_cache(maxsize=2_000)

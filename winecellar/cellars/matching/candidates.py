@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
+from itertools import product
 from typing import NamedTuple
 from uuid import UUID
 
@@ -13,7 +14,7 @@ from pricing.listings.identifying.known_wines import KnownWines, stored_keys
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import Vintage
 from pricing.names.families import find_family, has_title
-from pricing.names.likeness import contradict
+from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.listed import MatchedBy, read_listing
 from pricing.names.matching import (
     Description,
@@ -121,12 +122,13 @@ class SoughtBottle:
 
 
 class NearWines:
-    """The wines that share a key with some bottles. Loading them takes at most 6 queries."""
+    """The wines that share a key with some bottles, and those with `wine_ids`. Loading them takes at most 6 queries."""
 
-    def __init__(self, bottles: Collection[SoughtBottle]) -> None:
+    def __init__(self, bottles: Collection[SoughtBottle], *, wine_ids: Collection[str] = ()) -> None:
         self._known = KnownWines()
         if bottles:
-            self._known.load_near([described for bottle in bottles for described in bottle.descriptions])
+            descriptions = [described for bottle in bottles for described in bottle.descriptions]
+            self._known.load_near(descriptions, wine_ids=wine_ids)
 
     @classmethod
     def of_one(cls, wine: KnownWine) -> NearWines:
@@ -139,6 +141,14 @@ class NearWines:
         """Returns those of its own size first, and of each size the most likely first."""
         by_name = [self._list_by_name(named) for named in (*bottle.completions, bottle)]
         return max(by_name, key=_rate_candidates)
+
+    def has_other_name(self, bottle: SoughtBottle, wine_id: str) -> bool:
+        """Returns whether none of a wine's names would match the bottle. False for a wine outside the catalogue."""
+        wine = self._known.by_id.get(wine_id)
+        if wine is None:
+            return False
+        pairs = product(bottle.descriptions, wine.descriptions)
+        return all(compare(ours.name, theirs.name) < Likeness.LIKELY for ours, theirs in pairs)
 
     def _list_by_name(self, bottle: SoughtBottle) -> list[Candidate]:
         candidates: list[Candidate] = []
@@ -206,10 +216,16 @@ def _name_producer_singly(described: Description) -> Iterator[Description]:
 
     CellarTracker gives some producers two names at once, of which shops use one.
     """
-    names = [name.strip() for name in _BETWEEN_NAMES.split(described.producer) if name.strip()]
+    names = [name.strip() for name in _BETWEEN_NAMES.split(described.producer) if _names_somebody(name)]
     if len(names) > 1:
         for name in names[:2]:
             yield replace(described, title=described.title.replace(described.producer, name), producer=name)
+
+
+def _names_somebody(text: str) -> bool:
+    """Returns False for the “Ch.” of “Kirwan (Ch.)”."""
+    name = read_wine(text)
+    return bool(name.words or name.places)
 
 
 def _list_guesses(described: Description, finding: FoundWine) -> Sequence[KnownWine]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache
 from typing import NamedTuple
 from uuid import UUID
@@ -44,9 +44,12 @@ def read_link(bottle: Bottle) -> Link:
 
 
 class LinkChooser:
-    """Chooses the links of some bottles, with at most 10 queries. Bottles with equal labels are matched once."""
+    """Chooses the links of some bottles, with at most 10 queries. Bottles with equal labels are matched once.
 
-    def __init__(self, bottles: Sequence[Bottle]) -> None:
+    A link by name stays when wines come or change. But those of the bottles `to_verify` may be an earlier matcher's.
+    """
+
+    def __init__(self, bottles: Sequence[Bottle], *, to_verify: Collection[Bottle] = ()) -> None:
         self._wines: dict[str, Wine] = {}
         self._load_wines(
             pk for bottle in bottles for pk in (bottle.wine_id, bottle.relative_id, *bottle.declined_wines)
@@ -57,7 +60,11 @@ class LinkChooser:
         seek = cache(SoughtBottle)
         self._sought = {bottle: seek(read_label(bottle), grapes=bottle.grapes) for bottle in unsettled}
         distinct = dict.fromkeys(self._sought.values())
-        near = NearWines(distinct)
+        by_name = {each: each.wine_id for each in to_verify if each.wine_id and each.linked_by == MatchedBy.NAME}
+        near = NearWines(distinct, wine_ids=by_name.values())
+        self._mismatched = {
+            each for each, wine_id in by_name.items() if near.has_other_name(self._sought[each], wine_id)
+        }
         self._find_family = cache(near.find_family)
         self._candidates = {sought: near.list_candidates(sought) for sought in distinct}
         self._load_wines(candidate.wine_id for candidates in self._candidates.values() for candidate in candidates)
@@ -114,7 +121,7 @@ class LinkChooser:
         return [candidate for candidate in self._candidates[self._sought[bottle]] if candidate.wine_id not in declined]
 
     def _choose_by_name(self, bottle: Bottle) -> Link:
-        link = Link(bottle.wine_id, bottle.linked_by)
+        link = Link(None, "") if bottle in self._mismatched else Link(bottle.wine_id, bottle.linked_by)
         sought, candidates = self._sought[bottle], self._list_candidates(bottle)
         for candidate in candidates:
             if candidate.is_certain and self._may_link(bottle, candidate):

@@ -172,7 +172,7 @@ def _match(bottle_ids: Collection[int]) -> None:
     if not bottle_ids:
         return
     bottles = list(Bottle.objects.filter(pk__in=bottle_ids).select_for_update(no_key=True).order_by("pk"))
-    chooser = LinkChooser(bottles)
+    chooser = LinkChooser(bottles, to_verify=[bottle for bottle in bottles if bottle.matched_version != VERSION])
     links = {bottle: chooser.choose(bottle) for bottle in bottles}
     changed = [{"id": bottle.pk, **link._asdict()} for bottle, link in links.items() if link != read_link(bottle)]
     if changed:

@@ -28,7 +28,7 @@ def find_mismatched(wine_ids: Collection[str]) -> list[str]:
     mismatched = []
     for stored, described in zip(stored_wines, own_names, strict=True):
         others = (wine for wine in known.near(described) if wine.id != stored.wine.pk)
-        if _find_strangers(stored, known) or find_wine(SoughtWine(described), others).wine:
+        if find_strangers(stored, known) or find_wine(SoughtWine(described), others).wine:
             mismatched.append(stored.wine.pk)
     return mismatched
 
@@ -38,7 +38,7 @@ def correct(wine_id: str, now: datetime) -> None:
     for stored in load_stored_wines([wine_id]):
         known = KnownWines()
         known.load([wine_id])
-        for listing in _find_strangers(stored, known):
+        for listing in find_strangers(stored, known):
             move_away(listing, now)
     for stored in load_stored_wines([wine_id]):
         if original := _find_original(stored, now):
@@ -70,7 +70,7 @@ def note_near_names(wine_ids: Collection[str]) -> None:
     wine_store.save_near_names(near_names)
 
 
-def _find_strangers(stored: StoredWine, known: KnownWines) -> list[Listing]:
+def find_strangers(stored: StoredWine, known: KnownWines) -> list[Listing]:
     """Gives the wine its listings once more, and returns those that do not fit.
 
     Only names count: prices have changed since, and a sale makes no other wine.

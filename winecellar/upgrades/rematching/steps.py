@@ -15,7 +15,7 @@ from jobs.scheduler.job import Run
 from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.names import keys
-from winecellar.upgrades.rematching import moves, titles
+from winecellar.upgrades.rematching import mixed_families, moves, titles
 from winecellar.upgrades.rematching.stored_wines import load_stored_wines
 
 WINES_PER_CHUNK = 200
@@ -33,6 +33,13 @@ def match_again(run: Run) -> None:
             with run.fenced():
                 titles.read_again(stored.wine.pk, database.now())
         read += len(wine_ids)
+        run.progress(read, read=read)
+
+    # Before listings move, since their new wines would join these families and meet the alerts for any vintage.
+    for wine_ids in _in_chunks(outdated):
+        for strangers in mixed_families.find_strangers(wine_ids):
+            with run.fenced():
+                mixed_families.part(strangers, database.now())
         run.progress(read, read=read)
 
     for wine_ids in _in_chunks(outdated):
