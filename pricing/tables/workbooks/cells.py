@@ -1,24 +1,18 @@
 """Writes the values of a workbook as text that can be read in only one way.
 
-Dates are ISO 8601. Numbers have no thousands separator, and the currency that their format shows.
+Dates are ISO 8601. Numbers have no thousands separator, and the words and currency that their format shows.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime, time
-from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.money.currency_marks import currencies_of
+from pricing.tables.workbooks.number_formats import write_as_shown
 
 FIRST_CUSTOM_FORMAT = 164  # Excel shows the formats before it in each reader's own currency
 NOT_COMPUTED = "#UNCOMPUTED!"
-_CURRENCY = re.compile(r"\[\$([^\]\-]+)(?:-[^\]]+)?\]|\"([^\"]{1,5})\"|([€£¥$])")
-_LOCALE = re.compile(r"\[\$-[^\]]+\]")
-_ZEROS = re.compile(r"0{2,}")
-_UNIT = re.compile(r"\"\s*([cm]?l)\s*\"", re.IGNORECASE)
 Merges = dict[int, list[tuple[int, int]]]  # the column (from 0) and the last row of merged cells, by their first row
 
 
@@ -48,8 +42,7 @@ def to_text(value: object, decimal_sign: str) -> str:
     if isinstance(value, (int, float)):
         return _format_number(value).replace(".", decimal_sign)
     if isinstance(value, Formatted):
-        before, width, after = _parse_format(value.code)
-        return f"{before}{to_text(value.number, decimal_sign).zfill(width)}{after}"
+        return write_as_shown(value.number, to_text(value.number, decimal_sign), value.code)
     if isinstance(value, datetime):
         return value.date().isoformat() if value.time() == time() else value.isoformat(" ")
     return str(value)
@@ -62,13 +55,3 @@ def _format_number(value: float) -> str:
         text = f"{value:.15f}".rstrip("0").rstrip(".")
     whole, point, decimals = text.partition(".")
     return f"{whole}.{decimals}0" if len(decimals) == 3 else f"{whole}{point}{decimals}"
-
-
-@lru_cache(maxsize=1_000)
-def _parse_format(code: str) -> tuple[str, int, str]:
-    """Returns the currency that a format shows, the width to which `00000` pads with zeros, and its unit of volume."""
-    first = _LOCALE.sub("", code.split(";", maxsplit=1)[0])
-    found, unit = _CURRENCY.search(first), _UNIT.search(first)
-    mark = next(each for each in found.groups() if each).strip() if found else ""
-    width = len(first) if _ZEROS.fullmatch(first) else 0
-    return f"{mark} " if currencies_of(mark) else "", width, f" {unit[1]}" if unit else ""

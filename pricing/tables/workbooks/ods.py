@@ -8,6 +8,7 @@ from datetime import datetime
 from xml.etree.ElementTree import Element, iterparse
 from zipfile import ZipFile
 
+from pricing.money.currency_marks import currencies_of
 from pricing.tables.limits import MAX_COLUMNS, MAX_HEADER_LINE, FileLimits
 from pricing.tables.workbooks.archive import read_pieces
 from pricing.tables.workbooks.cells import NOT_COMPUTED, Formatted, Merges, SheetCells
@@ -17,6 +18,7 @@ OFFICE, TABLE, TEXT, STYLE = (
     f"{{urn:oasis:names:tc:opendocument:xmlns:{name}:1.0}}" for name in ("office", "table", "text", "style")
 )
 SPACES = frozenset(f"{TEXT}{name}" for name in ("s", "tab", "line-break"))
+_NUMBER = re.compile(r"[0-9]+(?:[.,'’\s][0-9]+)*(?:E[+-][0-9]+)?")
 _REPEATED = re.compile(rb'number-rows-repeated="([0-9]+)"')
 
 
@@ -82,8 +84,9 @@ def _value(cell: Element) -> object:
         case "float" if shown.isdigit() and shown.startswith("0") and len(shown) > 1:
             return shown
         case "float" | "percentage" | "currency":
-            number, currency = float(cell.attrib[f"{OFFICE}value"]), cell.get(f"{OFFICE}currency")
-            return Formatted(number, f"[${currency}]") if currency else number
+            number, currency = float(cell.attrib[f"{OFFICE}value"]), cell.get(f"{OFFICE}currency", "")
+            is_shown = cell.find(f"{TEXT}p") is not None and not shown.startswith("#")  # “###” in a narrow column
+            return _add_texts(number, shown if is_shown else "0", currency)
         case "date":
             return datetime.fromisoformat(cell.attrib[f"{OFFICE}date-value"])
         case "boolean":
@@ -91,6 +94,21 @@ def _value(cell: Element) -> object:
         case None if f"{TABLE}formula" in cell.attrib and not len(cell):
             return NOT_COMPUTED
     return shown or cell.get(f"{OFFICE}string-value", "")
+
+
+def _add_texts(number: float, shown: str, currency: str) -> object:
+    """Returns the exact number with the texts that are shown around it. The currency's code replaces its sign."""
+    texts = _NUMBER.split(shown.replace('"', ""))
+    if len(texts) == 1:
+        return Formatted(number, f'"{texts[0]}"')
+    if len(texts) > 2:  # “120.00 /6”
+        return shown
+    before, after = texts
+    if currency:
+        words = f"{before} {after}".replace("-", " ").split()
+        others = [word for word in words if not currencies_of(word)] if len(words) > 1 else []
+        before, after = currency, " ".join(others)
+    return Formatted(number, f'"{before}"0"{after}"') if before or after else number
 
 
 def _text(element: Element) -> str:

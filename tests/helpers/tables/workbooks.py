@@ -94,7 +94,7 @@ def ods_cell(cell):
         date: f'office:value-type="date" office:date-value="{cell.value}"',
         Euros: f'office:value-type="currency" office:currency="EUR" office:value="{cell.value}"',
     }.get(type(cell.value), f'office:value-type="float" office:value="{cell.value}"')
-    shown = cell.value.replace(" ", "<text:s/>") if isinstance(cell.value, str) else "rounded"
+    shown = cell.value.replace(" ", "<text:s/>") if isinstance(cell.value, str) else "1"  # rounded
     comment = "<office:annotation><text:p>A comment</text:p></office:annotation>"
     spans = f'table:number-rows-spanned="{cell.rows}"'
     return f"<table:table-cell {kind} {spans}>{comment}<text:p>{shown}</text:p></table:table-cell>"

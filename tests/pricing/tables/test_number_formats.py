@@ -1,0 +1,64 @@
+"""A number in a workbook keeps the words and the currency that its format shows."""
+
+import io
+from zipfile import ZipFile
+
+import pytest
+
+from pricing.tables.workbooks import ods
+from pricing.tables.workbooks.cells import Formatted, to_text
+from tests.helpers.tables.workbooks import ods_file, ods_row
+
+
+@pytest.mark.parametrize(
+    ("number", "code", "text"),
+    [
+        (120, '"£"#,##0.00" IB"', "£ 120 IB"),
+        (1500, '"£"#,##0.00" /case"', "£ 1500 /case"),
+        (400, '"POA"', "POA"),
+        (410, ";;;", ""),
+        (410, "", "410"),
+        (41, '"US"$#,##0.00', "US$ 41"),
+        (60, r"\U\S\$#,##0.00", "US$ 60"),
+        (300, r"#,##0.00\ \C\H\F", "CHF 300"),
+        (41, "[$$-409]#,##0.00", "US$ 41"),
+        (41, "[$$-2C0A]#,##0.00", "$ 41"),
+        (12.5, '[Red][$-407]#,##0.00_);(0.00);"-"', "12.5"),
+        (12, '0".–"', "12"),
+        (0.13, "0.0%", "0.13"),
+        (75, 'General"cl"', "75 cl"),
+        (1200, "0.00E+00", "1200"),
+        (0, '0;;"sold out"', "sold out"),
+        (0, "0;-0;;", "0"),
+        (0, r'0\ "CHF";-0\ "CHF";"-"\ "CHF"', "0"),
+        (-2, '0" left";"owed"', "owed -2"),
+        (1, '[=1]"POA";0" €"', "POA"),
+        (2, '[=1]"POA";0" €"', "€ 2"),
+        (2, '[>5]"many"', "2"),
+    ],
+)
+def test_an_excel_format_adds_its_texts(number, code, text):
+    assert to_text(Formatted(number, code), ".") == text
+
+
+@pytest.mark.parametrize(
+    ("currency", "shown", "text"),
+    [
+        ("", "1,200.50", "1200.5"),
+        ("", "£1,200.50 IB", "£ 1200.5 IB"),
+        ("", "POA", "POA"),
+        ("", "", ""),
+        ("", "###", "1200.5"),
+        ("", None, "1200.5"),
+        ("", "1,200.50 /6", "1,200.50 /6"),
+        ("BGN", "1 200,50 лв.", "BGN 1200.5"),
+        ("GBP", "£1,200.50 ex VAT", "GBP 1200.5 ex VAT"),
+    ],
+)
+def test_an_open_document_cell_keeps_its_shown_texts(currency, shown, text):
+    kind = f'"currency" office:currency="{currency}"' if currency else '"float"'
+    paragraph = "" if shown is None else f"<text:p>{shown}</text:p>"
+    cell = f'<table:table-cell office:value-type={kind} office:value="1200.5">{paragraph}</table:table-cell>'
+    sheet = next(ods.read(ZipFile(io.BytesIO(ods_file(f"<table:table>{ods_row(cell)}</table:table>")))))
+    [(_, [value])] = sheet.rows
+    assert to_text(value, ".") == text
