@@ -82,7 +82,7 @@ _PHRASES = {
 # These also occur in names: DP is Dom Pérignon, and Bond a winery.
 _SHORT = {
     "in_bond": r"i\.?b\.?|bond(?:ed)?",
-    "excluded": r"h\.?t\.?|htva|hors\s+tva|nett?o?(?:preis|prijs|pris)?",
+    "excluded": r"h\.?t\.?|htva|hors\s+tva|nett?o?(?:preis|prijs|pris)?|exw|ex\s*(?:works|cellars?)",
     "included": r"gross|brutt?o(?:preis|prijs|pris)?",
     "duty_paid": r"d\.?p\.?",
     "en_primeur": r"e\.?p\.?|futures",
@@ -124,7 +124,12 @@ _IN_TITLE = _compile(**_PHRASES, **{f"short_{name}": each for name, each in _SHO
 def split_terms(label: str) -> tuple[StatedTerms, str]:
     """Returns the terms in a text without a wine's name, such as a header, cell or variant, and the rest of it."""
     label = unicodedata.normalize("NFC", label)
-    return _split(label, list(_IN_LABEL.finditer(fold_in_place(label))))
+    return _split(label, [found for found in _IN_LABEL.finditer(fold_in_place(label)) if not _is_provenance(found)])
+
+
+def _is_provenance(found: re.Match[str]) -> bool:
+    """Returns whether “ex-cellars” says where a bottle comes from. Of a price, it means that no tax is included."""
+    return "cellar" in found[0] and not re.search(r"price|[€£$]|\b(?:eur|gbp|usd)\b", found.string)
 
 
 @lru_cache(maxsize=5_000)  # the matcher asks again for each candidate, and product types repeat

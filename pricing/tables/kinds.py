@@ -158,6 +158,12 @@ SWEETNESS = Kind(
     fits=is_text,
     several=True,
 )
+# Words that give a column of years another meaning than the vintage.
+OTHER_YEARS = split_names(
+    """drink, from, to, until, by, begin, end, start, peak, window, maturity, ready, best, since, founded, bought,
+    purchase, date, bottled, disgorged, release, award, trink, ab, bis, reife, gekauft, boire, garde, apogee, achat,
+    beber, bere, tot, drick, drikk"""
+)
 VINTAGE = Kind(
     "vintage",
     "Vintage",
@@ -169,11 +175,7 @@ VINTAGE = Kind(
     split_names("vintage, jahrgang, millesime, anada, annata, jaargang, oogst, argang, vuosikerta"),
     is_vintage,
     by_cells=True,
-    unless=split_names(
-        """drink, from, to, until, by, begin, end, start, peak, window, maturity, ready, best, since, founded, bought,
-        purchase, date, bottled, disgorged, release, award, trink, ab, bis, reife, gekauft, boire, garde, apogee, achat,
-        beber, bere, tot, drick, drikk, id, sku, code, no, nr, bin, price, stock, qty, quantity"""
-    ),
+    unless=OTHER_YEARS + split_names("id, sku, code, no, nr, bin, price, stock, qty, quantity"),
 )
 SIZE = Kind(
     "size",

@@ -74,6 +74,8 @@ class ColumnKind(StrEnum):
     PRICE_PER = "price_per"
     CASES = "cases"
     SEARCH_TAGS = "search_tags"
+    CONDITION = "condition"
+    MINIMUM = "minimum"
 
 
 NO_COLUMNS: Mapping[str, str] = MappingProxyType({})

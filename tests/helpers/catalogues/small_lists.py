@@ -27,6 +27,9 @@ REASONS = {
     DIFFERENT_SIZES: "different sizes",
     labels.HEADING_NAMES_CASES: "heading",
     "Give both prices": "sale price",
+    "answer our question": "question",
+    labels.DAMAGED_BOTTLE: "damage",
+    "minimum order": "minimum",
 }
 
 

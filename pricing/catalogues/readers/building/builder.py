@@ -15,6 +15,7 @@ from pricing import labels
 from pricing.catalogues.readers.building.case_examples import CaseExamples
 from pricing.catalogues.readers.building.full_names import FullNames
 from pricing.catalogues.readers.building.lookalikes import Lookalikes
+from pricing.catalogues.readers.building.remarks import apply_remarks
 from pricing.catalogues.readers.building.unclear_cases import CaseRows, is_unit_chosen
 from pricing.catalogues.readers.building.unclear_sales import check_sale
 from pricing.catalogues.readers.cells import sections, size_in_ids
@@ -84,6 +85,8 @@ class RowBuilder:
         self.quantity_place = self.place(ColumnKind.QUANTITY)
         self.cases_place = self.place(ColumnKind.CASES)
         self.tax_place = self.place(ColumnKind.TAX)
+        self.condition_place, self.minimum_place = self.place(ColumnKind.CONDITION), self.place(ColumnKind.MINIMUM)
+        self.has_remarks = ColumnKind.CONDITION in places or ColumnKind.MINIMUM in places
         self.sale_place = self.place(ColumnKind.SALE_PRICE)
         self.sale_column, self.usual_currency = self.column(ColumnKind.SALE_PRICE), settings.currency
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
@@ -98,7 +101,9 @@ class RowBuilder:
         title_column = self.column(ColumnKind.TITLE)
         is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
         self.is_unit_chosen = is_unit_chosen(self.price, settings) and not layout.is_unit_unanswered
-        self.is_bottle_chosen = layout.is_one_bottle and self.price.kind == ColumnKind.BOTTLE_PRICE
+        # Below the title “Prices per bottle”, the column keeps that kind also after the answer “the whole case”.
+        means_one_bottle = layout.is_one_bottle or layout.context.per != PER_BOTTLE
+        self.is_bottle_chosen = self.is_unit_chosen and self.price.kind == ColumnKind.BOTTLE_PRICE and means_one_bottle
         self.cases = CaseRows(
             title=title_column if ColumnKind.TITLE in places else self.column(ColumnKind.TITLE_REST),
             size=self.size_column,
@@ -126,6 +131,7 @@ class RowBuilder:
         if title_column.evidence in (Evidence.WORD, Evidence.CELLS):
             self.sections.add(title_column.name)  # “Red wines, Vintage, Price”
         self.headings = 0
+        self.doubted: list[tuple[Column, Callable[[str], bool]]] = []
         self._enter(layout.context)
 
     def place(self, kind: str) -> int:
@@ -136,6 +142,11 @@ class RowBuilder:
 
     def column(self, kind: str) -> Column:
         return self.layout.columns[self.places[kind]] if kind in self.places else Column(EMPTY, "")
+
+    def hold_rows(self, column: Column, doubts: Callable[[str], bool]) -> None:
+        """Lets the rows wait whose cell is in doubt, unless the column is read for what it may say."""
+        if column.kind in ("", ColumnKind.CATEGORY):
+            self.doubted.append((column, doubts))
 
     def rows(self) -> Rows:
         above, lacks_line_break = "", self.sheet.lacks_line_break
@@ -156,6 +167,10 @@ class RowBuilder:
             built = self.convert(cells, line)
             if cells[self.sale_place] and isinstance(built, RawRow) and built.price != cells[self.price.place]:
                 built = check_sale(built, self.sale_column, self.usual_currency)
+            if self.has_remarks and isinstance(built, RawRow):
+                built = apply_remarks(built, cells[self.condition_place], cells[self.minimum_place])
+            if self.doubted and isinstance(built, RawRow):
+                built = self._check_doubted(built, cells)
             if self.lookalikes.places and isinstance(built, RawRow):
                 self.lookalikes.add(built, cells)
             if self.shows_cases and isinstance(built, RawRow):
@@ -240,9 +255,15 @@ class RowBuilder:
         if ColumnKind.COLOUR not in self.places:
             self.defaults["category"] = context.colour
 
+    def _check_doubted(self, row: RawRow, cells: list[str]) -> RawRow:
+        for column, doubts in self.doubted:
+            if (cell := cells[column.place]) and doubts(cell):
+                return row._replace(unclear=labels.CELL_IN_QUESTION.format(cell=cell[:30], column=column.title[:60]))
+        return row
+
     def _check_case(self, row: RawRow, cells: list[str], name: str, unit: PriceUnit) -> RawRow:
         """Returns the row, marked as unclear if its price may be for one bottle or for its case."""
-        if self.is_below_cases and self._differs_from_case_price(cells):
+        if self.is_below_cases and self._may_be_for_one_bottle(cells):
             return row._replace(unclear=labels.HEADING_NAMES_CASES)
         if self.is_below_cases and self._has_only_pack(cells):
             return self._check_below_cases(row, cells, name)
@@ -251,9 +272,7 @@ class RowBuilder:
         return self.cases.check(row, cells, name=name, heading=self.context.size_text, per=unit.per)
 
     def _check_below_cases(self, row: RawRow, cells: list[str], name: str) -> RawRow:
-        """Checks a row with a pack below a heading of cases. The answer “one bottle” may not be meant for it."""
-        if self.is_bottle_chosen:
-            return row._replace(unclear=labels.HEADING_NAMES_CASES)
+        """Checks a row with a pack below a heading of cases."""
         checked = self.cases.check(row, cells, name=name, heading=self.context.size_text, per="")
         if self.cases.waiting[-1:] == [checked]:
             self.waiting_below_cases.append(checked)
@@ -270,12 +289,13 @@ class RowBuilder:
         is_in_case = cells[self.pack_place] not in ("", "1")
         return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
 
-    def _differs_from_case_price(self, cells: list[str]) -> bool:
-        """Returns whether a row without a unit has a price that the sheet's column for case prices does not repeat."""
-        if self.case_place == EMPTY or cells[self.unit_place]:
+    def _may_be_for_one_bottle(self, cells: list[str]) -> bool:
+        """Returns whether a person's choice, or another amount as the case price, speaks against a heading of cases."""
+        price = estimate_amount(cells[self.price.place]) or estimate_amount(cells[self.sale_place])
+        if not price or cells[self.unit_place]:
             return False
-        price = estimate_amount(cells[self.price.place])
-        return bool(price) and price != estimate_amount(cells[self.case_place])
+        has_other_case_price = self.case_place != EMPTY and price != estimate_amount(cells[self.case_place])
+        return self.is_bottle_chosen or has_other_case_price
 
     def _has_only_pack(self, cells: list[str]) -> bool:
         """Returns whether a row has a pack, but no unit. “Cases of 12” above it may only say what it comes in."""

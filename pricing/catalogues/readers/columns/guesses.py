@@ -25,6 +25,8 @@ from pricing.tables.sheets import Sheet
 from pricing.text import fold
 
 STATUS_NAMES = frozenset({"status", "statut", "stato", "estado", "product status"})
+WINE_SEARCHER_NAMES = frozenset({"unit-size", "unit_size", "min-order"})
+REMARKS = {"description": ColumnKind.CONDITION, "min order": ColumnKind.MINIMUM}
 MAX_COLOUR_LENGTH = 25  # a longer text is a tasting note
 _MONEY = re.compile(r"[.,][0-9]{2}\b|[^0-9.,' ]")
 
@@ -32,6 +34,7 @@ _MONEY = re.compile(r"[.,][0-9]{2}\b|[^0-9.,' ]")
 def guess_columns(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
     assert isinstance(sheet, ScannedSheet)  # TableFormat reads an undocumented table to its end
     columns = [drop_counted_size(column, sheet) for column in recognize(sheet, kinds)]
+    columns = _find_remarks(columns)
     columns = _prefer_readable_size(find_price_unit(columns, sheet), sheet)
     places = {column.kind: column.place for column in columns}
     columns = [replace(column, kind=_reconsider(column, sheet, places)) for column in columns]
@@ -44,6 +47,16 @@ def guess_columns(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
 def recognize_with_brand(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
     """Recognizes the columns of a documented format, whose brand is the producer."""
     return use_brand_as_producer(recognize(sheet, kinds))
+
+
+def _find_remarks(columns: list[Column]) -> list[Column]:
+    """Reads two more columns of a table with Wine-Searcher's names. Elsewhere, a minimum may count cases or money."""
+    if WINE_SEARCHER_NAMES.isdisjoint(column.name.lower() for column in columns):
+        return columns
+    for column in columns:
+        if not column.kind and (kind := REMARKS.get(read_name(column.name).whole)):
+            columns[column.place] = Column(column.place, column.name, kind, evidence=Evidence.NAME)
+    return columns
 
 
 def _prefer_readable_size(columns: list[Column], sheet: Sheet) -> list[Column]:
@@ -72,7 +85,7 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
             return ""
         case ColumnKind.QUANTITY | ColumnKind.AVAILABILITY if column.per == PER_CASE and most(cells, is_count):
             return ColumnKind.CASES
-        case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS and _mostly_have_years(titles):
+        case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS and mostly_have_years(titles):
             return ""  # the titles have the vintage, so these may be other years
         case ColumnKind.WINE_ID if cells and not any(cell.startswith("wn_") for cell in cells):
             return "" if ColumnKind.SOURCE_ID in places else ColumnKind.SOURCE_ID  # the merchant's own
@@ -87,7 +100,7 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
     return column.kind or _adopt(column, cells, places)
 
 
-def _mostly_have_years(titles: list[str]) -> bool:
+def mostly_have_years(titles: list[str]) -> bool:
     with_year = [title for title in titles if find_years(fold(title))]
     return len(with_year) > len(titles) / 2
 

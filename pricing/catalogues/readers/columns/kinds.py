@@ -197,6 +197,8 @@ KINDS: tuple[Kind, ...] = (
     Kind(ColumnKind.OFFER_TYPE, "Auction or retail", ("offer type", "sale type", "listing type")),
     Kind(ColumnKind.BUNDLE, "Bundle", ("is bundle", "bundle")),
     Kind(ColumnKind.EXPIRY, "End of the offer", ("expiration date",)),
+    Kind(ColumnKind.CONDITION, "Remarks on damage"),
+    Kind(ColumnKind.MINIMUM, "Minimum order in bottles"),
 )
 LABELS = {kind.key: kind.label for kind in KINDS}
 # A person may choose these for several columns.

@@ -3,8 +3,9 @@
 A price's entry also has the answer to “bottle or case?”. Its marks cannot be keys of columns, which are lower case.
 
 {"price": "price"}             The price of a row with a case is for the whole case.
-{"price": "bottle_price"}      Prices are for one bottle, except below a heading such as “Cases of 6”.
-the same and "ONE BOTTLE"      A person has said “one bottle”, so a row with a pack waits below such a heading.
+{"price": "bottle_price"}      Prices are for one bottle. A row below a heading such as “Cases of 6” waits, unless the
+                               kind only repeats the sheet's title. Then the heading counts.
+the same and "ONE BOTTLE"      A person has said “one bottle”, so such a row waits in spite of the title.
 {"UNANSWERED price": "price"}  A person has chosen the column, but given no answer. Its kind may be either of these.
 """
 

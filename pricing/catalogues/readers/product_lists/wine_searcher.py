@@ -6,6 +6,7 @@ import re
 from datetime import datetime
 
 from pricing.catalogues.readers.building.builder import TableFormat
+from pricing.catalogues.readers.building.remarks import apply_remarks
 from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_other_sale
 from pricing.catalogues.readers.cells.tax import read_tax_cell, to_fields
 from pricing.catalogues.readers.columns.kinds import ColumnNames, kinds_named
@@ -35,6 +36,8 @@ _WINE_SEARCHER_NAMES: ColumnNames = {
     ColumnKind.IMAGE_URL: ("imageurl", "image url", "image"),
     ColumnKind.TAX: ("tax",),
     ColumnKind.OFFER_TYPE: ("offer type", "offertype"),
+    ColumnKind.CONDITION: ("description",),
+    ColumnKind.MINIMUM: ("min order", "minorder"),
 }
 _WINE_SEARCHER_PATHS = {
     field: tuple(name.replace(" ", "-") for name in names) for field, names in _WINE_SEARCHER_NAMES.items()
@@ -63,4 +66,6 @@ def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) ->
         if not values["source_id"]:
             values["source_id"] = derive_id(values["title"], values["size"], values["vintage"], values["lwin"])
         conflict = find_conflict(product, values["source_id"], {"price": "price"})
-        yield conflict or validate(RawRow(line=product.line, tags=product.read_tags(_TAG_PATHS), **values))
+        description, minimum = values.pop("condition"), values.pop("minimum")
+        row = conflict or validate(RawRow(line=product.line, tags=product.read_tags(_TAG_PATHS), **values))
+        yield apply_remarks(row, description, minimum) if isinstance(row, RawRow) else row

@@ -4,6 +4,7 @@ about_columns    collects the questions of a sheet
 other_readings   asks which column is the price or the name, and whether a price is for a case
 rivals           compares an unused column with the one that got its kind
 unused_columns   decides whether an unused column could change an offer
+unknown_numbers  finds the stock, the vintage or a lower price under a name that we do not know
 size_words       finds a column with the merchant's own words for sizes
 last_reading     reads a known sender's file as before, until the answer
 """

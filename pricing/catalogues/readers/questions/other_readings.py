@@ -11,11 +11,12 @@ from pricing.catalogues.readers.building.unclear_cases import CaseRows
 from pricing.catalogues.readers.cells.packs import read_count
 from pricing.catalogues.readers.cells.prices import estimate_amount
 from pricing.catalogues.readers.cells.sections import read_size
-from pricing.catalogues.readers.columns.kinds import NOT_THE_PRICE
+from pricing.catalogues.readers.columns.kinds import LABELS, NOT_THE_PRICE
 from pricing.catalogues.readers.columns.layout import MAX_LISTED, Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.questions.about_columns import Question, give_examples
+from pricing.catalogues.readers.questions.unknown_numbers import MAX_PRICE_FACTOR, may_be_lower_price
 from pricing.money.currency_marks import currencies_of
 from pricing.names.bottle_sizes import has_unknown_size
 from pricing.names.details import YEAR
@@ -23,8 +24,6 @@ from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
 from pricing.text import is_text
-
-MAX_PRICE_FACTOR = 2  # between a past price and the present one, in most rows
 
 
 def ask_about_price(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
@@ -49,6 +48,24 @@ def ask_about_price(sheet: ScannedSheet, layout: Layout, settings: FileSettings)
         titles = " or ".join(f"“{column.title}”" for column in (price, *rivals[:MAX_LISTED]))
         text = f"Which column is the price that customers pay: {titles}?"
         yield Question(price.place, text, is_about_reading=True, rivals=tuple(column.place for column in rivals))
+
+
+def ask_about_lower_prices(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
+    """Asks about the columns that may have a sale price under a name that we do not know."""
+    price = layout.price
+    if price is None or ColumnKind.SALE_PRICE in layout.places or ColumnKind.PRICE in settings.columns:
+        return
+
+    currencies = _find_currencies(sheet, layout, settings)
+    for column in layout.columns:
+        if column.kind or column.evidence is not Evidence.NONE or _may_be_unnamed_price(column, price, sheet):
+            continue
+        if _is_in_other_currency(column, price, currencies) or not _is_for_same_bottles(column, price):
+            continue
+        if may_be_lower_price(column, price, sheet):
+            question = f"Is “{column.title}” a lower price that customers pay?"
+            advice = f"If so, choose “{LABELS[ColumnKind.SALE_PRICE]}”."
+            yield Question(column.place, f"{question} {give_examples(sheet.values(column.place))} {advice}")
 
 
 def ask_about_name(sheet: ScannedSheet, layout: Layout) -> Iterator[Question]:
@@ -90,6 +107,10 @@ def _may_be_price_instead(column: Column, price: Column, sheet: ScannedSheet) ->
         return False
     if read_name(column.name).has_word(kinds.COST.names):  # “Precio coste”
         return False
+    return _is_for_same_bottles(column, price)
+
+
+def _is_for_same_bottles(column: Column, price: Column) -> bool:
     if column.per == PER_LITRE or has_unknown_size(column.name):  # “Price per litre”, “Price 175ml”
         return False
     if column.per == PER_CASE:  # “Case price” competes with “Member case price”, but not with a bottle's price

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Callable, Sequence
 
 from pricing.catalogues.readers.cells.packs import try_read_packing
 from pricing.catalogues.readers.cells.sizes import spell_out
 from pricing.catalogues.readers.columns.layout import Layout
+from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.vocabulary import WordKind, list_terms
+from pricing.names.wine_names import GRAPES
 from pricing.tables.columns import Column
 from pricing.tables.headers import read_name
 from pricing.tables.kinds import SIZE, is_amount
 
 MAX_WORDS = 12  # a column with more different texts has notes
 COMMON_ML = (375, BOTTLE_ML, 1_500)
+KINDS_OF_WINE = (WordKind.COLOUR, WordKind.STYLE, WordKind.PLACE, WordKind.WINE, *GRAPES)
 
 
 def find_size_words(column: Column, cells: Sequence[str], layout: Layout) -> list[str]:
@@ -40,6 +45,24 @@ def are_mostly_sizes(cells: Sequence[str]) -> bool:
     """Returns whether most cells name a common size. “Balthazar” or “Impérial” may be the name of a range."""
     sizes = {word for word in set(cells) if _read_volume(word) in COMMON_ML}
     return sum(cell in sizes for cell in cells) > len(cells) / 2
+
+
+def doubt_sizes(column: Column, sheet: ScannedSheet) -> Callable[[str], bool]:
+    """Returns a test for the cells that may name another bottle than the standard one.
+
+    An unknown word may, unless most rows have it, or it is a kind of wine: “DBt”, but not “Std” or “Red”.
+    """
+    [(commonest, _)] = Counter(sheet.values(column.place)).most_common(1)
+    is_usual = sum(cells[column.place] == commonest for cells in sheet.product_cells()) > sheet.row_count / 2
+
+    def may_be_other_size(cell: str) -> bool:
+        if packing := try_read_packing(spell_out(column.size(cell))):
+            return packing.size_ml != BOTTLE_ML
+        if is_usual and cell == commonest:
+            return False
+        return not any(term.kind in KINDS_OF_WINE for term in list_terms(cell))
+
+    return may_be_other_size
 
 
 def _read_volume(word: str) -> int | None:

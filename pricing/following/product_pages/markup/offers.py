@@ -16,6 +16,7 @@ from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.visible.amounts import ShownPrices
 from pricing.money.amount_text import NUMBER, currencies_around
 from pricing.money.currency_marks import currencies_of
+from pricing.names.damage import DAMAGED
 from pricing.names.stated_terms import StatedTerms
 
 MAX_VARIANTS = 100
@@ -24,11 +25,6 @@ _OUT_OF_STOCK = re.compile(
     "|ausverkauft|nicht|[eé]puis[eé]|rupture|indisponible|esaurito|agotado|esgotado|uitverkocht"
 )
 _NOT_NEW = re.compile("damaged|used|refurbished")
-DAMAGED = re.compile(
-    r"damaged|(torn|stained|soiled|scuffed|nicked) (label|capsule)|bin.soiled|low (fill|level)|b-ware|besch[aä]digt"
-    r"|ab[iî]m[eé]|endommag|danneggiat|rovinat|da[ñn]ad[ao]",
-    re.IGNORECASE,
-)
 _PAID_PRICES = frozenset({"", "saleprice", "regularprice"})  # the other types are list prices
 _PIECES = frozenset({"", "c62", "h87", "ea", "bo", "bottle", "bottles"})  # units that count bottles
 _GTINS = ("gtin13", "gtin", "gtin14", "gtin12", "gtin8")

@@ -11,8 +11,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from pricing.following.product_pages.addresses import chosen_options, options_in, split_address, with_options
-from pricing.following.product_pages.markup.offers import DAMAGED, MAX_VARIANTS
+from pricing.following.product_pages.markup.offers import MAX_VARIANTS
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.names.damage import DAMAGED
 
 MAX_MISSES = 10  # requests in a row that bring no new combination
 

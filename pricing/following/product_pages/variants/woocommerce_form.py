@@ -18,7 +18,7 @@ from pricing.following.product_pages.addresses import Parameters, split_address
 from pricing.following.product_pages.checks.terms import find_page_tax, read_price_terms
 from pricing.following.product_pages.document import absolute_url, attribute, clean_text
 from pricing.following.product_pages.markup.formats import Node, nodes_of, text_of
-from pricing.following.product_pages.markup.offers import DAMAGED, MAX_VARIANTS
+from pricing.following.product_pages.markup.offers import MAX_VARIANTS
 from pricing.following.product_pages.markup.own_product import PageSubject
 from pricing.following.product_pages.markup.prices import PLAIN, read_amounts
 from pricing.following.product_pages.product import ATTRIBUTES, Variant
@@ -27,6 +27,7 @@ from pricing.following.product_pages.variants.names import name_variation
 from pricing.following.product_pages.visible.amounts import ShownPrices
 from pricing.following.product_pages.visible.own_part import OwnPart
 from pricing.following.product_pages.visible.product_area import ProductArea, area_of
+from pricing.names.damage import DAMAGED
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 
 OPTION_PREFIX = "attribute_"  # begins the name of an option's field, and of its parameter in a link

@@ -170,14 +170,14 @@ def test_a_longer_list_of_rows_that_wait_has_no_more_names_read(monkeypatch, row
 
 
 UNANSWERED = {"": {"UNANSWERED price": "price"}}
-ONE_BOTTLE = {"": {"price": "bottle_price", "ONE BOTTLE": ""}}
+ONE_BOTTLE = choose(price="bottle_price")
 BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;;168"
 
 
 @cases(
     case("no answer", BELOW_CASES, "waits: bottle or case", "168 for 12 x 750 ml", ASKS, chosen_columns=UNANSWERED),
     case("the case", BELOW_CASES, "60 for 12 x 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="price")),
-    case("a bottle", BELOW_CASES, "waits: heading", "168 for 12 x 750 ml", chosen_columns=ONE_BOTTLE),
+    case("a bottle", BELOW_CASES, "waits: heading", "waits: heading", chosen_columns=ONE_BOTTLE),
     case(
         "a bottle, with a heading further down",
         "Wine;Pack;Price | Barolo 2019;6;60 | Per case of 6;; | Rioja 2019;6;84",
@@ -185,10 +185,28 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
         chosen_columns=ONE_BOTTLE,
     ),
     case(
-        "only the column is a price per bottle, as earlier releases saved it",
-        "Wine;Pack;Price | Barolo 2019;6;60 | Per case;; | Rioja 2019;6;84",
-        *("60 for 750 ml", "84 for 6 x 750 ml"),
+        "a bottle, as the title says too",
+        f"All prices per bottle;; | {BELOW_CASES}",
+        *("waits: heading", "waits: heading"),
+        chosen_columns={"": {"price": "bottle_price", "ONE BOTTLE": ""}},
+    ),
+    case(
+        "the case, in spite of the title",
+        f"All prices per bottle;; | {BELOW_CASES}",
+        *("60 for 12 x 750 ml", "168 for 12 x 750 ml"),
         chosen_columns=choose(price="bottle_price"),
+    ),
+    case(
+        "a bottle, and only a sale price",
+        "Wine;Price;Sale price | Cases of 6;; | Rioja 2019;;14",
+        "waits: heading",
+        chosen_columns=ONE_BOTTLE,
+    ),
+    case(
+        "a bottle, and only a case price",
+        "Wine;Price;Case price | Cases of 6;; | Rioja 2019;;84",
+        "84 for 6 x 750 ml",
+        chosen_columns=ONE_BOTTLE,
     ),
     case(
         "a title is no answer",

@@ -2,6 +2,7 @@
 
 import pytest
 
+from pricing.catalogues.readers.cells.sections import MAX_LEVELS, NOTHING, Sections
 from tests.helpers.catalogues.small_lists import case, cases, lines, read, read_offers
 
 
@@ -19,20 +20,25 @@ def below(*headings):
     case("a size in a sentence", below("Please ask us about magnums"), "70 for 750 ml"),
     case("a size in the name of a producer", below("Tenuta Magnum"), "70 for 750 ml"),
     case("a size in the third heading", below("Italy", "Piedmont", "Magnums"), "70 for 1500 ml"),
-    case("a size in the fourth heading", below("Europe", "Italy", "Piedmont", "Halves"), "waits: size"),
+    case("a size in the fourth heading", below("Europe", "Italy", "Piedmont", "Halves"), "70 for 375 ml"),
     case("the standard size in the fourth heading", below("Europe", "Italy", "Piedmont", "75cl"), "70 for 750 ml"),
     case(
         "the standard size in the fourth heading, after another",
         below("Magnums", "Italy", "Piedmont", "75cl"),
-        "waits: size",
+        "70 for 750 ml",
     ),
-    case("cases in the fourth heading", below("Europe", "Italy", "Piedmont", "Cases of 6"), "waits: no count"),
+    case("cases in the fourth heading", below("Europe", "Italy", "Piedmont", "Cases of 6"), "70 for 6 x 750 ml"),
     case(
         "prices of cases in the fourth heading",
         below("Europe", "Italy", "Piedmont", "Prices per case of 6"),
         "70 for 6 x 750 ml",
     ),
     case("nothing new in the fourth heading", below("Magnums", "Europe", "Italy", "Piedmont"), "70 for 1500 ml"),
+    case(
+        "a size in the first of very many headings",
+        below("Magnums", *map("Part {}".format, range(50))),
+        "70 for 1500 ml",
+    ),
     case("a currency in three words", below("All in CHF"), "70 CHF for 750 ml"),
     case("terms in one word", below("IB"), "70 for 750 ml, in bond, tax excluded"),
     case(
@@ -72,6 +78,7 @@ def test_only_a_short_heading_gives_the_producer_or_the_colour(heading, producer
 
 @cases(
     case("a row without one", "Wine;Vintage;Price | 2019;; | Barolo;;70", "2019"),
+    case("the fourth heading", "Wine;Price | France; | Burgundy; | Beaune; | 2016; | Tarvel Volnay;50", "2016"),
     case("a row with its own", "Wine;Vintage;Price | 2019;; | Barolo;2018;70", "2018"),
     case(
         "a row with its own, and a year in a remark",
@@ -81,3 +88,11 @@ def test_only_a_short_heading_gives_the_producer_or_the_colour(heading, producer
 )
 def test_a_heading_gives_the_vintage_only_to_rows_without_one(data, settings, expected):
     assert [row.vintage for row in read(data, **settings).raw] == expected
+
+
+def test_a_long_run_of_headings_leaves_no_more_levels_for_later_rows_to_combine():
+    sections = Sections(NOTHING)
+    for number in range(3 * MAX_LEVELS):
+        sections.add(f"Part {number}")
+    sections.enter()
+    assert len(sections.levels) == MAX_LEVELS

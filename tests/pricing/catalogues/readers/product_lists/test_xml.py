@@ -137,7 +137,7 @@ def test_wine_searchers_xml_is_read_with_the_names_of_its_page_and_those_of_plug
     assert second == RawRow(4, "B2", "Yquem", size="75cl", vintage="nv", price="230.00", url="https://shop.example/8")
 
 
-WS_ROW = "A1|Ch. Montrose|Slightly damaged label|2016|6 x 75cl|924.00|3|https://shop.example/7|1|Ex. tax|retail|1 day||"
+WS_ROW = "A1|Ch. Montrose|Firm and long|2016|6 x 75cl|924.00|3|https://shop.example/7|1|Ex. tax|retail|1 day||"
 
 
 def test_wine_searchers_text_is_read_with_its_names_and_without():

@@ -96,3 +96,32 @@ def test_the_question_stops_no_known_sender(data, settings, expected):
     last_sheets = read_sheets(lines(settings["before"])) if settings else ()
     [sheet] = read(data, last_sheets=last_sheets).sheets
     assert (len(sheet.questions), [sheet.waits]) == (1, expected)
+
+
+BOTTLE, WAITS = "70 for 750 ml", "waits: question"
+
+
+@cases(
+    case("a half and a magnum", with_columns("Type: Bottle; Bottle; Half; Magnum"), BOTTLE, BOTTLE, WAITS, WAITS),
+    case("an own word", with_columns("Type: Blle; Blle; DBt"), BOTTLE, BOTTLE, WAITS),
+    case("the usual own word", with_columns("Type: Std; Std; Std; DBt; Mag"), BOTTLE, BOTTLE, BOTTLE, WAITS, WAITS),
+    case("an own word in a few rows", with_columns("Type: ; ; DBt; DBt; Mag"), BOTTLE, BOTTLE, WAITS, WAITS, WAITS),
+    case("kinds of wine", with_columns("Type: Red; Port; Magnum"), BOTTLE, BOTTLE, WAITS),
+)
+def test_until_the_answer_only_the_rows_of_a_known_list_wait_that_may_have_another_size(data, settings, expected):
+    last_sheets = read_sheets(lines(with_columns("Type: Bottle; Bottle")))
+    assert read_offers(data, last_sheets=last_sheets) == [*expected, ASKS]
+
+
+@cases(
+    case("sizes", with_columns("Size info: B; B; M"), BOTTLE, BOTTLE, WAITS),
+    case("stock", with_columns("Stock info: 0; 2030-06-01; 2030-07-01"), WAITS, BOTTLE, BOTTLE),
+)
+def test_rows_also_wait_under_a_question_that_an_earlier_file_has_left_open(data, settings, expected):
+    assert read_offers(data, last_sheets=read_sheets(data)) == [*expected, ASKS]
+
+
+def test_no_row_waits_under_a_column_that_is_still_read_as_the_size():
+    data = lines(with_columns("Type: Blle; Blle; Magnum; DBt"))
+    last_sheets = read_sheets(data, chosen_columns=choose(type="size"))
+    assert read_offers(data, last_sheets=last_sheets) == [BOTTLE, BOTTLE, "70 for 1500 ml", "waits: size", ASKS]
