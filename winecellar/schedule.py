@@ -18,7 +18,7 @@ from jobs.scheduler.job import CatchUp, Job
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
-from pricing.freshness import lapses
+from pricing.freshness import lapses, stated_ends
 from pricing.history import reduction_store
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
@@ -113,6 +113,9 @@ SCHEDULE = [
         heartbeat=HOUR, time_limit=4 * MINUTE),
     # Ends the offers of unreadable shops and silent merchants.
     Job("unconfirmed-offers", "35 * * * *", lapses.end_unconfirmed_offers,
+        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
+    # Ends the offers whose sale or expiry date has passed.
+    Job("expired-offers", "*/5 * * * *", stated_ends.end_expired_offers,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Deletes pictures that no wine uses any more.
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures,

@@ -19,15 +19,17 @@ from pricing.currencies.exchange_rates import find_rates
 from pricing.history.past_prices import USUAL_PERIOD
 from pricing.history.recent_prices import load_histories
 from pricing.money.conversion import CurrencyAmount
-from pricing.offers.store import SHOP_OFFERS
+from pricing.offers.store import IS_PAST_ITS_END, SHOP_OFFERS
 from pricing.shopper import CONDITIONS, OfferConditions
 
 # The last columns are those of StoredOffer.
 OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)},
        coalesce(native_price, price_usd), coalesce(nullif(native_currency, ''), '{PRICE_CURRENCY}'),
-       occurred_at, offer.updated_at, event_id, withdrawn_at, coalesce(withdrawn_at = lapsed_at, false)
-FROM {SHOP_OFFERS} offer WHERE wine_id = ANY(%(wines)s)
+       occurred_at, offer.updated_at, event_id, coalesce(withdrawn_at, expired.at),
+       coalesce(withdrawn_at = lapsed_at, withdrawn_at IS NULL AND expired.at IS NOT NULL)
+FROM {SHOP_OFFERS} offer LEFT JOIN LATERAL (SELECT %(now)s::timestamptz AS at WHERE {IS_PAST_ITS_END}) expired ON true
+WHERE wine_id = ANY(%(wines)s)
 """  # noqa: S608  (constants)
 # Which events have decisions already: hardly ever one, after a redrive that the ledger no longer knows. Goes by the
 # next id in the index, since the planner expects few decisions for an event and would read them all.
@@ -49,7 +51,7 @@ def drop_decided(triggers: Sequence[Trigger]) -> list[Trigger]:
 def load_market(wine_ids: Iterable[str], triggers: Sequence[Trigger] = (), *, now: datetime) -> WineMarket:
     """Loads the offers of these wines: 1 query."""
     with pipelined(), by_index():
-        rows = run(OFFERS, {"wines": list(wine_ids)})
+        rows = run(OFFERS, {"wines": list(wine_ids), "now": now})
     offers = defaultdict(list)
     for wine_id, *values in rows.fetchall():
         conditions = OfferConditions(**dict(zip(CONDITIONS, values, strict=False)))

@@ -109,12 +109,18 @@ class WineMarket:
         shopper, stored = viewpoint.shopper, self.all_offers(viewpoint.wine_ids)
         counted = [offer for offer in stored if shopper.counts(offer.conditions)]
         in_stock = [self._describe_offer(offer, viewpoint) for offer in counted if not offer.withdrawn_at]
-        lapsed = [self.converter.convert(offer.stated, shopper.currency) for offer in counted if offer.is_lapsed]
+        lapsed = [
+            (self.converter.convert(offer.stated, shopper.currency), offer.updated_at)
+            for offer in counted
+            if offer.is_lapsed
+        ]
+        lapsed_price, lapsed_at = min(lapsed, default=(None, None))
         last = max(counted, key=lambda offer: (offer.updated_at, offer.withdrawn_at or offer.occurred_at), default=None)
         of_shop = (offer for offer in stored if shopper.merchant_id in (None, offer.conditions.merchant_id))
         return WineNow(
             offers=tuple(sorted(in_stock, key=_best_first)),
-            lapsed_price=min(lapsed, default=None),
+            lapsed_price=lapsed_price,
+            lapsed_at=lapsed_at,
             has_sold_out=last is not None and last.withdrawn_at is not None and not last.is_lapsed,
             has_other_offers=any(not offer.withdrawn_at for offer in of_shop),
         )

@@ -20,7 +20,7 @@ from django.utils import timezone
 from jobs.admin.base import ReadOnlyAdmin
 from pricing import labels
 from pricing.admin.catalogue_columns import choose_columns
-from pricing.catalogues import files, importer, report, row_source, sheet_summaries
+from pricing.catalogues import files, importer, missing_rows, report, row_source, sheet_summaries
 from pricing.feeds.raw_requests import mask_secrets
 from pricing.models import CatalogueFile, CatalogueSettings
 
@@ -147,7 +147,7 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
         model = CatalogueSettings
         fields = (
             *("merchant", "format", "encoding", "delimiter", "decimal_sign", "unit", "currency", "tax", "columns"),
-            *("chosen_columns", "open_end", "absent", "smallest_share", "take_broken"),
+            *("chosen_columns", "open_end", "absent", "smallest_share", "short_files", "take_broken"),
         )
 
     def __init__(self, *args: Any, **options: Any) -> None:
@@ -180,3 +180,7 @@ class CatalogueSettingsAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
 
     def get_readonly_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
         return ("merchant",) if obj else ()
+
+    def save_model(self, request: HttpRequest, obj: CatalogueSettings, form: Any, change: bool) -> None:
+        super().save_model(request, obj, form, change)
+        transaction.on_commit(lambda: missing_rows.restore(obj.merchant, now=timezone.now()))  # it commits in chunks

@@ -9,22 +9,27 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
+from itertools import takewhile
 from typing import Any
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef, Q
+from django.db.models import Exists, F, OuterRef, Q, Value
 
 from pricing import callbacks
 from pricing.catalogues import leases
+from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
+from pricing.catalogues.row_source import imported_files
 from pricing.corrections.errors import CorrectionError
 from pricing.corrections.services import merge
+from pricing.history import removing
 from pricing.listings import services
 from pricing.listings.identifying import identify, wine_store
 from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.wines import describe
-from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, Wine
+from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, PriceHistory, Wine
 from pricing.names.listed import MatchedBy
+from pricing.offers.services import INSTANT
 
 WINES_AT_ONCE = 1_000
 
@@ -53,16 +58,58 @@ def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 def find_unconfirmed(file: CatalogueFile) -> list[str]:
-    """Returns the listings whose rows were rejected or unclear, and whose offers are still those of earlier files."""
-    old_offers = AnyOffer.objects.filter(
-        merchant=file.merchant_id,
-        wine=OuterRef("wine"),
-        terms=OuterRef("terms"),
-        withdrawn_at=None,
-        seen_at__lt=file.as_of,
-    )
-    listings = Listing.objects.filter(Exists(old_offers), merchant=file.merchant_id, in_file=True, price__isnull=False)
+    """Returns the listings whose rows were rejected or unclear, and whose offers have only lapsed or stayed."""
+    has_lapsed = Q(withdrawn_at=F("lapsed_at"), lapsed_at__gte=file.as_of)
+    offers = AnyOffer.objects.filter(merchant=file.merchant_id, wine=OuterRef("wine"), terms=OuterRef("terms"))
+    unconfirmed = offers.filter(has_lapsed | Q(withdrawn_at=None, seen_at__lt=file.as_of))
+    listings = Listing.objects.filter(Exists(unconfirmed), merchant=file.merchant_id, in_file=True)
     return list(listings.order_by("source_id").values_list("source_id", flat=True))
+
+
+def remove_wrong_prices(file: CatalogueFile, *, now: datetime) -> None:
+    """Removes from the history what the misread files gave for the offers that the correction changes or ends.
+
+    If their column for the price was no price at all, that is all that they gave. An operator can restore them.
+    """
+    misread = _find_misread_files(file)
+    offers = AnyOffer.objects.filter(merchant=file.merchant_id, wine=OuterRef("wine"), terms=OuterRef("terms"))
+    is_current = Exists(offers.filter(withdrawn_at=None, price_usd=OuterRef("price_usd")))
+    prices = PriceHistory.objects.filter(~is_current, merchant_id=file.merchant_id)
+    if not _has_other_price_column(file, misread[0]):
+        if not file.is_corrected_copy:  # we cannot tell its corrections from the merchant's own changes
+            return
+        is_corrected = Q(occurred_at__gte=file.as_of) | Q(withdrawn_at__gte=file.as_of)
+        prices = prices.filter(Exists(offers.filter(is_corrected)))
+
+    starts = [each.as_of for each in misread]
+    from_file = CatalogueFile.objects.filter(pk__in=[each.pk for each in misread], as_of__lte=OuterRef("observed_at"))
+    from_file = from_file.filter(as_of__gte=OuterRef("observed_at") - (F("rows") + 1) * Value(INSTANT))
+    prices = prices.filter(Exists(from_file), observed_at__gte=min(starts))
+    wine_ids = sorted(set(prices.values_list("wine", flat=True)))
+    for start in range(0, len(wine_ids), WINES_AT_ONCE):
+        with leases.fenced(file):
+            removing.remove_selected(prices.filter(wine__in=wine_ids[start : start + WINES_AT_ONCE]), now=now)
+
+
+def _find_misread_files(file: CatalogueFile) -> list[CatalogueFile]:
+    """Returns the file before a correction, and those before it that had the same columns and were read alike."""
+    earlier = imported_files(file.merchant_id).only("as_of", "received_at", "sheets")
+    last = earlier[0]
+    return list(takewhile(lambda other: _read_columns(other) == _read_columns(last), earlier.iterator()))
+
+
+def _read_columns(file: CatalogueFile) -> set[tuple[str, str]]:
+    """Returns the name and the kind of each column that the file's sheets have used."""
+    columns = set()
+    for sheet in file.sheets or ():
+        if not sheet["skipped"]:
+            columns.update((key, kind) for key, kind in _kinds(sheet) if kind)
+    return columns
+
+
+def _has_other_price_column(file: CatalogueFile, last: CatalogueFile) -> bool:
+    before = {key for key, kind in _read_columns(last) if kind in PRICE_KINDS}
+    return not any(key in before and kind in PRICE_KINDS for key, kind in _read_columns(file))
 
 
 def return_to_known_wines(file: CatalogueFile, *, now: datetime) -> None:
@@ -107,7 +154,9 @@ def unlist_wrong_wines(file: CatalogueFile, *, now: datetime) -> None:
     They keep their pages, since cellars and emails may link to them.
     """
     ended = AnyOffer.objects.filter(merchant=file.merchant_id, withdrawn_at__gte=file.as_of)
-    wine_ids = sorted(set(ended.values_list("wine", flat=True)))
+    added_since = Wine.objects.filter(created_at__gte=_find_misread_files(file)[-1].received_at)
+    without_price = added_since.exclude(Exists(PriceHistory.objects.filter(wine=OuterRef("pk"))))
+    wine_ids = sorted({*ended.values_list("wine", flat=True), *without_price.values_list("pk", flat=True)})
     for start in range(0, len(wine_ids), WINES_AT_ONCE):
         added = _find_added_by(file.merchant_id, wine_ids[start : start + WINES_AT_ONCE])
         with transaction.atomic():

@@ -48,6 +48,7 @@ hashtextextended(concat_ws(E'\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, 
                            s.pack, s.unclear),
                  %(reading)s) AS details,
 hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability, nullif(s.own_price, ''),
+                           nullif(s.ends_at, ''),
                            {", ".join(f"s.{name}" for name in DETAILS_IN_FILES)}), %(reading)s) AS price_digest
 """
 # The offer on a listing's terms, with the amount that the merchant asks for the listing.

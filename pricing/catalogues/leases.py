@@ -8,6 +8,8 @@ interrupted one after its lease has expired.
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import datetime
 from uuid import uuid4
 
@@ -100,6 +102,14 @@ def renew(file: CatalogueFile) -> None:
     leased = CatalogueFile.objects.filter(pk=file.pk, lease_token=file.lease_token)
     if not leased.update(leased_until=Now() + settings.CATALOGUE_LEASE):
         raise LeaseLostError(f"the lease of file {file.pk} was lost")
+
+
+@contextmanager
+def fenced(file: CatalogueFile) -> Iterator[None]:
+    """Opens a transaction in which this worker still has the lease. Raises LeaseLostError."""
+    with transaction.atomic():
+        renew(file)
+        yield
 
 
 def release(file: CatalogueFile) -> None:

@@ -1,4 +1,4 @@
-"""Asks operators about the columns of price lists that are imported although we have a question about them."""
+"""Asks operators about price lists that are imported although we have a question: of their columns, or their size."""
 
 from __future__ import annotations
 
@@ -6,11 +6,12 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from django.conf import settings
-from django.db.models import F, OuterRef, Subquery
+from django.db.models import Count, F, OuterRef, Subquery
 from django.urls import reverse
 
 from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck
 from pricing import labels
+from pricing.catalogues import missing_rows
 from pricing.catalogues.row_source import imported_files
 from pricing.models import CatalogueFile, CatalogueSettings
 
@@ -18,6 +19,21 @@ ALARM = "columns-unclear"
 
 
 def find_open_questions(now: datetime) -> Iterator[Condition]:
+    """Asks one question of each merchant at a time. That of the size comes first, since offers are offline for it."""
+    questions = {}
+    for condition in (*_ask_about_columns(now), *_ask_about_size()):
+        questions[condition.subject] = condition
+    yield from questions.values()
+
+
+def _ask_about_size() -> Iterator[Condition]:
+    counts = missing_rows.awaiting_answer().values_list("merchant", "merchant__name").annotate(Count("pk"))
+    for merchant_id, shop, count in counts.order_by("merchant"):
+        summary = labels.WHOLE_OR_PART.format(shop=shop, count=count)
+        yield Condition(ALARM, merchant_id, WARN, summary, labels.ANSWER_WHOLE_OR_PART.format(shop=shop))
+
+
+def _ask_about_columns(now: datetime) -> Iterator[Condition]:
     """Finds the merchants whose last imported file has a question, unless a person has chosen columns since."""
     done = CatalogueFile.objects.filter(merchant=OuterRef("merchant"), status=CatalogueFile.Status.DONE)
     last_ids = CatalogueSettings.objects.values(file_id=Subquery(done.order_by("-pk").values("pk")[:1]))
@@ -41,6 +57,8 @@ def find_open_questions(now: datetime) -> Iterator[Condition]:
 
 
 def find_remedy(merchant_id: str) -> tuple[str, str]:
+    if missing_rows.awaiting_answer().filter(merchant=merchant_id).exists():
+        return "Answer the question", reverse("admin:pricing_cataloguesettings_change", args=[merchant_id])
     file_id = imported_files(merchant_id).values_list("pk", flat=True).first()
     if file_id is None:
         return "Show price lists", reverse("admin:pricing_cataloguefile_changelist")

@@ -80,6 +80,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
         "merchant_tax": stored.merchant.tax,
         "absent": stored.absent,
         "smallest_share": stored.smallest_share,
+        "short_files": stored.short_files,
         "take_broken": stored.take_broken,
     }
 

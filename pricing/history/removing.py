@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from django.db import transaction
+from django.db.models import QuerySet
 
 from pricing.history import daily_store, reduction_store
 from pricing.history.price_history import PRICE_COLUMNS
@@ -25,8 +26,7 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
     """
     with transaction.atomic():
         found = PriceHistory.objects.filter(wine=wine_id, event_id__in=event_ids)
-        removed = [RemovedPrice(removed_at=now, **row) for row in found.order_by("observed_at").values(*REMOVED_FIELDS)]
-        if missing := set(event_ids) - {row.event_id for row in removed}:
+        if missing := set(event_ids) - set(found.values_list("event_id", flat=True)):
             raise NotRemovedError(f"The history of {wine_id} has no price with the event ID {min(missing)}.")
         current = AnyOffer.objects.filter(wine=wine_id, event_id__in=event_ids, withdrawn_at=None).first()
         if current is not None:
@@ -34,10 +34,17 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
                 f"{current.event_id} is the current price of {current.merchant_id}. "
                 "Ask the merchant to send the right price first."
             )
-        RemovedPrice.objects.bulk_create(removed)
-        found.delete()
-        daily_store.rebuild([wine_id])
-        reduction_store.forget_wines([wine_id])
+        return remove_selected(found, now=now)
+
+
+def remove_selected(prices: QuerySet[PriceHistory], *, now: datetime) -> list[RemovedPrice]:
+    """Removes prices of any wines that are not current. Call it in a transaction."""
+    removed = [RemovedPrice(removed_at=now, **row) for row in prices.order_by("observed_at").values(*REMOVED_FIELDS)]
+    wine_ids = sorted({row.wine_id for row in removed})
+    RemovedPrice.objects.bulk_create(removed, ignore_conflicts=True)
+    PriceHistory.objects.filter(wine__in=wine_ids, event_id__in=[row.event_id for row in removed]).delete()
+    daily_store.rebuild(wine_ids)
+    reduction_store.forget_wines(wine_ids)
     return removed
 
 

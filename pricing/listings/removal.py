@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
+from decimal import Decimal
 
 from django.db import transaction
 
 from pricing.listings import state, wine_offers
 from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
 from pricing.models import AnyOffer, Listing, Merchant
-from pricing.offers.services import withdraw_offers
+from pricing.offers.services import INSTANT, withdraw_offers
 
 MISSING_REASON = "missing from the shop’s list"
 REPLACED_REASON = "listed under another ID"
@@ -24,18 +25,66 @@ def mark_missing(
     The offers of the others lapse: a shop's pages may change while we read them, so we do not know that they sold out.
     """
     with transaction.atomic():
-        rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
-        listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
+        listings = _lock(merchant, source_ids)
         new = [listing for listing in listings if listing.missing_since is None]
+        missing_twice = [listing.source_id for listing in listings if listing.missing_since is not None]
         for listing in new:
             listing.missing_since = at
-            listing.details_digest = listing.price_digest = None
-            state.remove_price(listing, at)
-        state.save(new)
-        ended = _find_without_price(new, at, MISSING_REASON, is_lapse=True)
-        wines = lock_wines(listing.wine_id for listing in new)
-        wine_offers.end_offers(merchant, ended, wines, attributes, now)
-    return [listing.source_id for listing in listings if listing not in new]
+        _lapse_locked(merchant, new, MISSING_REASON, at, attributes, now)
+    return missing_twice
+
+
+def lapse_rows(
+    *,
+    merchant: Merchant,
+    source_ids: Sequence[str],
+    reason: str,
+    at: datetime,
+    attributes: Mapping[str, str],
+    now: datetime,
+) -> None:
+    """Takes the prices from listings whose rows no longer support them. Call it in a transaction."""
+    on_sale = [listing for listing in _lock(merchant, source_ids) if listing.price is not None]
+    _lapse_locked(merchant, on_sale, reason, at, attributes, now)
+
+
+def restore(
+    merchant: Merchant, prices: Mapping[str, tuple[Decimal | None, int | None]], *, removed_at: datetime, now: datetime
+) -> None:
+    """Gives listings their prices and quantities back, unless they have changed since. Call it in a transaction."""
+    listings = [each for each in _lock(merchant, list(prices)) if each.occurred_at == removed_at]
+    for listing in listings:
+        listing.price, listing.quantity = prices[listing.source_id]
+        listing.in_file = True
+    state.save(listings)
+    # Each listing takes over from its own end, unless the merchant has sent a price or an end through the API since.
+    wines = lock_wines(listing.wine_id for listing in listings)
+    ended_then = AnyOffer.objects.filter(merchant=merchant, wine__pk__any_of=wines, seen_at=removed_at)
+    offers = ended_then.values_list("wine_id", "terms")
+    ended = [EndedListing(wine_id, terms, removed_at + INSTANT, MISSING_REASON, True) for wine_id, terms in offers]
+    wine_offers.end_offers(merchant, ended, wines, {}, now)
+
+
+def _lock(merchant: Merchant, source_ids: Sequence[str]) -> list[Listing]:
+    rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
+    return list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
+
+
+def _lapse_locked(
+    merchant: Merchant,
+    listings: Sequence[Listing],
+    reason: str,
+    at: datetime,
+    attributes: Mapping[str, str],
+    now: datetime,
+) -> None:
+    for listing in listings:
+        listing.details_digest = listing.price_digest = None
+        state.remove_price(listing, at)
+    state.save(listings)
+    ended = _find_without_price(listings, at, reason, is_lapse=True)
+    wines = lock_wines(listing.wine_id for listing in listings)
+    wine_offers.end_offers(merchant, ended, wines, attributes, now)
 
 
 def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: datetime) -> None:
@@ -79,8 +128,7 @@ def remove_from_file(
     So does a listing whose title has got a new ID. Returns the IDs of the wines whose offers were withdrawn.
     """
     with transaction.atomic():
-        rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
-        listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
+        listings = _lock(merchant, source_ids)
         for listing in listings:
             listing.in_file = False
             listing.details_digest = listing.price_digest = None

@@ -74,7 +74,8 @@ def _match(listings: Sequence[Listing], read: ReadListing, now: datetime) -> Non
         assert at is not None  # those without data do not wait
         state.set_details(each, listed)
         each.set_aside_at = None
-        prices.append(ListedPrice(each.source_id, listed, each.price, each.currency, at, quantity=each.quantity))
+        price = ListedPrice(each.source_id, listed, each.price, each.currency, at)
+        prices.append(replace(price, quantity=each.quantity, ends_at=each.ends_at))
     state.save(listings)
     file = LAST_FILE if listings[0].in_file else recording.NO_FILE
     recording.record_prices(merchant=listings[0].merchant, prices=prices, attributes={}, now=now, file=file)

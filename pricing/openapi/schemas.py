@@ -7,7 +7,7 @@ from typing import Any
 
 from django.conf import settings
 
-from pricing.catalogues import missing_rows, report
+from pricing.catalogues import report
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY, TAXES
 from pricing.feeds import cloudevents, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
@@ -455,9 +455,9 @@ _CATALOGUES: dict[str, Schema] = {
             ),
             "absent_listings": _list(_text(), f"Your own IDs of the first {settings.CATALOGUE_REMARKS:,} of them."),
             "withdrawn": _count("Offers marked as out of stock because they are missing."),
-            "lapsing": _count("Listings whose offers will end unless their rows return."),
-            "lapsing_listings": _list(_LAPSING, f"The first {missing_rows.ROWS_NAMED} of them, the earliest first."),
-            "lapsed": _count("Offers that this file has ended because their rows were missing for a month."),
+            "lapsing": _count("0, except in the reports of earlier releases, which ended missing rows after 30 days."),
+            "lapsing_listings": _list(_LAPSING, "Empty, except in those reports."),
+            "lapsed": _count("Offers that this file has taken offline because their rows are missing."),
             "notes": _list(_text(), "Human-readable notes about the whole file."),
             "sheets": _list(_SHEET, "How each sheet was read. A CSV file has one, an XML file none."),
             "request_id": _REQUEST_ID,

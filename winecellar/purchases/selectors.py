@@ -49,13 +49,13 @@ def get_item(pk: int) -> StockItem:
     Raises StockItem.DoesNotExist.
     """
     item = StockItem.objects.select_related("wine", "merchant__seller").get(pk=pk)
-    in_stock = AnyOffer.objects.filter(wine=item.wine_id, merchant=item.merchant_id, withdrawn_at=None)
-    offer = in_stock.filter(terms=PLAIN).first()
+    offer = AnyOffer.objects.filter(wine=item.wine_id, merchant=item.merchant_id, terms=PLAIN).first()
     if offer and offer.native_price is not None:
         item.price, item.currency = offer.native_price, offer.native_currency
     elif offer:
         item.price, item.currency = offer.price_usd, PRICE_CURRENCY
-    elif item.counted is not None:  # the merchant's feeds no longer offer it
+    has_ended = offer.withdrawn_at is not None if offer else item.counted is not None
+    if has_ended:  # the merchant's feeds no longer offer it
         item.on_hand = item.reserved
     if offer and offer.tax == TAX_EXCLUDED and (seller := _seller(item)):
         item.price = add_tax(item.price, seller.tax_percent, item.currency)

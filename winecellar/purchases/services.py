@@ -26,6 +26,7 @@ from pricing.listings.identifying.same_rows import is_derived
 from pricing.models import full_name
 from pricing.names.bottle_sizes import format_size
 from pricing.names.display_names import with_producer
+from pricing.offers.store import IS_PAST_ITS_END
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, commission_of, format_address, one_line, shipping_cost
 from winecellar.purchases.events import CHARGE_PURCHASE, CHECK_PAYMENT
@@ -71,8 +72,10 @@ LOCK_ITEM = "SELECT FROM purchases_stockitem WHERE id = %(item)s FOR NO KEY UPDA
 # The price is the merchant's offer of a single bottle: there is one price, wherever it is shown. Only stock without an
 # offer has a price of its own. The product is the listing that has this price, or else the only one. Draws the next
 # purchase's id too, so that the statements that write the purchase can be sent together.
-READ_ORDER = """
-SELECT CASE WHEN item.counted IS NOT NULL AND offer.id IS NULL THEN 0 ELSE item.on_hand - item.reserved END,
+READ_ORDER = f"""
+SELECT CASE WHEN item.counted IS NOT NULL AND offer.id IS NULL THEN 0
+            WHEN offer.withdrawn_at IS NOT NULL OR {IS_PAST_ITS_END} THEN 0
+            ELSE item.on_hand - item.reserved END,
     CASE WHEN offer.id IS NULL THEN item.price WHEN offer.native_currency = '' THEN offer.price_usd
          ELSE offer.native_price END,
     CASE WHEN offer.id IS NULL THEN item.currency WHEN offer.native_currency = '' THEN 'USD'
@@ -92,7 +95,7 @@ FROM purchases_stockitem item
 JOIN pricing_wine wine ON wine.id = item.wine_id
 JOIN pricing_merchant merchant ON merchant.id = item.merchant_id
 LEFT JOIN pricing_anyoffer offer ON offer.wine_id = item.wine_id AND offer.merchant_id = item.merchant_id
-    AND offer.terms = '' AND offer.withdrawn_at IS NULL
+    AND offer.terms = ''
 LEFT JOIN LATERAL (
     SELECT source_id, title FROM (
         SELECT source_id, title, price, currency, count(*) OVER () AS listings FROM pricing_listing
@@ -113,7 +116,7 @@ CROSS JOIN (
     FROM purchases_purchase WHERE buyer_id = %(buyer)s
 ) own
 WHERE item.id = %(item)s
-"""
+"""  # noqa: S608  (constants)
 LONGEST_WINE_NAME = 190  # leaves room for the vintage and the size in Purchase.wine_name
 PURCHASE_COLUMNS = [field.attname for field in Purchase._meta.concrete_fields]
 RESERVE = f"""
@@ -253,6 +256,7 @@ def _lock_item(*, item_id: int, buyer_id: int, token: str, now: datetime) -> Sto
         "item": item_id,
         "buyer": buyer_id,
         "token": token,
+        "now": now,
         "since": now - timedelta(days=1),
         "reserves": sorted(state.value for state in RESERVES),
         "undone": sorted(state.value for state in UNDONE),

@@ -12,14 +12,15 @@ from django.urls import reverse
 from jobs.lib.database import execute
 from pricing.catalogues import report
 from pricing.catalogues.completeness import SAMPLE_SIZE, ListOutline, is_new_size
-from pricing.models import AnyOffer, CatalogueSettings, MissingRow
+from pricing.catalogues.open_questions import find_open_questions, find_remedy
+from pricing.models import AnyOffer, CatalogueSettings, Listing, MissingRow
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW
 from tests.helpers.catalogues.importing import at, csv, prices, row, shelf, taken
 from tests.helpers.pricing.admin import staff
 
-ALL, NINE, SEVEN = range(1, 11), range(1, 10), range(1, 8)
+ALL, NINE, SEVEN, FOUR = range(1, 11), range(1, 10), range(1, 8), range(1, 5)
 
 
 def outline(ids, *, days_ago=0):
@@ -28,22 +29,19 @@ def outline(ids, *, days_ago=0):
 
 
 @pytest.mark.parametrize(
-    ("today", "earlier", "is_sent", "is_accepted"),
+    ("today", "earlier", "is_accepted"),
     [
-        (range(700), {}, True, False),
-        (range(700), {0.1: range(700), 0.2: range(700)}, True, False),
-        (range(700), {0.1: range(700), 1: range(700)}, True, True),
-        (range(700), {7: range(50, 720)}, True, True),
-        (range(700), {1: range(450)}, False, False),
-        (range(500), {9: range(500, 1000), 18: range(500)}, True, False),
-        (range(200), {1: range(200), 6: range(200)}, True, False),
-        (range(200), {1: range(200), 8: range(200)}, True, True),
-        (range(200), {1: range(200)}, False, True),
+        (range(600), {}, False),
+        (range(600), {0.1: range(600), 0.2: range(600)}, False),
+        (range(600), {0.1: range(600), 1: range(600)}, True),
+        (range(600), {7: range(50, 620)}, True),
+        (range(600), {1: range(400)}, False),
+        (range(500), {9: range(500, 1000), 18: range(500)}, False),
     ],
 )
-def test_a_short_list_is_accepted_if_its_rows_keep_coming(today, earlier, is_sent, is_accepted):
+def test_a_followed_shops_short_list_is_accepted_if_its_rows_keep_coming(today, earlier, is_accepted):
     lists = [outline(ids, days_ago=days) for days, ids in earlier.items()]
-    assert is_new_size(outline(today), lists, usual_rows=1000, is_sent=is_sent) is is_accepted
+    assert is_new_size(outline(today), lists) is is_accepted
 
 
 @pytest.fixture
@@ -65,63 +63,105 @@ def gone():
     return [n for n in ALL if f"wn_{n}" not in prices()]
 
 
+def questions():
+    return [condition.summary for condition in find_open_questions(NOW)]
+
+
+def answer(client, merchant, short_files):
+    staff(client, "change_cataloguesettings")
+    _, address = find_remedy(merchant.pk)
+    form = {"unit": "currency", "absent": "lapse", "smallest_share": "66", "short_files": short_files}
+    assert client.post(address, form).status_code == 302
+
+
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_a_missing_row_lapses_after_a_month_of_warnings_and_counts_again_when_it_returns(send):
+def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
     send(0, ALL)
-    for day in (1, 30):
-        warning = report.as_json(send(day, NINE))
-        assert warning["lapsing_listings"] == [{"listing": "sku-10", "ends_on": str(at(24 * 31).date())}]
-        assert "1 (sku-10). Their offers will end" in warning["notes"][0]
-    assert gone() == []
-    assert report.notes(send(31, NINE)) == ["Offers that have ended because their rows were missing for a month: 1."]
-    assert gone() == [10]
-    offer = AnyOffer.objects.get(wine="wn_10")
-    assert offer.lapsed_at == offer.withdrawn_at < at(1)
-    send(32, ALL)
-    assert gone() == []
+    shown = report.as_json(send(1, SEVEN))
+    assert (shown["absent"], shown["lapsed"], shown["withdrawn"], shown["lapsing"]) == (3, 3, 0, 0)
+    assert shown["notes"] == ["Listings missing from this file: 3. Offers taken offline until their rows return: 3."]
+    assert (gone(), questions()) == ([8, 9, 10], [])
+    for day, is_lapsed in ((7, True), (9, False)):
+        send(day, NINE)
+        offer = AnyOffer.objects.get(wine="wn_10")
+        assert (gone(), offer.lapsed_at == offer.withdrawn_at) == ([10], is_lapsed)
 
 
 @pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(
-    ("files", "lapsed"),
+    ("files", "lapsed", "is_asked"),
     [
-        pytest.param({0: ALL, 1: SEVEN, 2: SEVEN, 32: SEVEN}, [8, 9, 10], id="a shorter list"),
-        pytest.param({0: ALL, 1: NINE, 2: [1], 31: NINE}, [10], id="changes between full files"),
-        pytest.param({0: ALL, 1: NINE, 40: SEVEN}, [], id="cut off when a row is due"),
-        pytest.param({0: ALL, 50: NINE}, [], id="no warning yet"),
-        pytest.param({0: ALL, 1: NINE, 20: ALL, 21: NINE, 40: NINE}, [], id="back meanwhile"),
-        pytest.param({0: ALL, 1: [1, 2], 20: [3, 4], 55: [2, 5]}, [], id="changes"),
-        pytest.param({0: ALL} | dict.fromkeys((1, 10, 50, 90), range(1, 6)), [], id="always the same part"),
-        pytest.param({0: range(6, 11)} | dict.fromkeys((1, 2, 50), range(1, 6)), [], id="halves"),
-        pytest.param({0: NINE, 1: [10], 2: NINE, 40: NINE}, [], id="a small, rare part"),
-        pytest.param({0: NINE, 1: [10], 2: ALL, 3: NINE, 40: NINE}, [10], id="a part that joined the list"),
+        pytest.param([ALL, FOUR], [5, 6, 7, 8, 9, 10], True, id="much shorter"),
+        pytest.param([NINE, [10], NINE, [10], NINE], [], False, id="a small part of its own"),
+        pytest.param([ALL, FOUR, ALL], [], False, id="a bad day"),
+        pytest.param([range(6, 11), range(1, 6)], [6, 7, 8, 9, 10], True, id="other rows"),
+        pytest.param([NINE, [10], ALL, NINE], [10], False, id="a part that joined the list"),
+        pytest.param([[1, 2, 3], [1, 2]], [3, 4, 5, 6, 7, 8, 9, 10], False, id="a small shop"),
     ],
 )
-def test_only_rows_lapse_that_nearly_full_files_keep_lacking(send, files, lapsed):
-    for day, numbers in files.items():
+def test_rows_lapse_unless_they_come_in_parts_and_we_ask_if_we_cannot_tell(send, files, lapsed, is_asked):
+    for day, numbers in enumerate(files):
         send(day, numbers)
-    assert gone() == lapsed
+    assert (gone(), bool(questions())) == (lapsed, is_asked)
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_a_shorter_file_that_repeats_withdraws_the_rest_with_that_policy(send):
-    send(0, ALL, absent="withdraw")
-    assert (send(1, SEVEN).shrunken, gone()) == (True, [])
-    assert (send(2, SEVEN).shrunken, gone()) == (False, [8, 9, 10])
+def test_a_file_of_changes_ends_nothing(send):
+    send(0, ALL)
+    file = send(1, [], row(1, 18), row(2, "sold out"))
+    assert (file.is_part, gone(), questions()) == (True, [2], [])
 
 
-@pytest.mark.expensive
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_file_that_is_cut_off_within_its_last_cell_ends_nothing(send, merchant):
+    send(0, ALL)
+    file = taken(merchant, csv(*map(row, NINE))[:-2], hours=24)
+    assert (file.status, gone(), questions()) == ("done", [], [])
+    assert "may be cut off" in report.notes(file)[0]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_answer_parts_brings_the_offers_back_and_is_asked_once(send, client, merchant):
+    send(0, ALL)
+    send(1, FOUR)
+    assert "Offers that are offline until you answer: 6." in questions()[0]
+    withdrawal = PriceObservation("wn_10", None, at(30), withdrawn=True)
+    record_observations(merchant=merchant, observations=[withdrawal], attributes={}, now=at(30))
+    answer(client, merchant, "parts")
+    assert (gone(), questions()) == ([10], [])
+    send(2, FOUR)
+    assert (gone(), questions()) == ([10], [])
+    send(3, range(1, 9))
+    assert gone() == [9, 10]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_after_the_answer_whole_every_file_is_whole(send, client, merchant):
+    send(0, ALL)
+    send(1, FOUR)
+    answer(client, merchant, "whole")
+    assert (gone(), questions()) == ([5, 6, 7, 8, 9, 10], [])
+    send(2, [], row(1, 18))
+    assert (prices(), questions()) == ({"wn_1": "18.00"}, [])
+
+
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("policy", ["keep", "report"])
-def test_a_merchant_can_choose_to_keep_missing_rows_and_is_warned_again_after_another_choice(send, policy):
-    send(0, ALL)
-    send(1, NINE)
-    assert (send(40, NINE, absent=policy).lapsing, gone()) == (0, [])
-    assert (send(41, NINE, absent="lapse").lapsing, gone()) == (1, [])
+def test_an_operator_can_keep_missing_rows_until_another_choice(send, policy):
+    send(0, ALL, absent=policy)
+    send(1, FOUR)
+    send(2, NINE)
+    assert (gone(), questions()) == ([], [])
+    send(3, NINE, absent="lapse")
+    assert gone() == [10]
 
 
 @pytest.mark.slow
@@ -129,30 +169,33 @@ def test_a_merchant_can_choose_to_keep_missing_rows_and_is_warned_again_after_an
 def test_prices_that_come_through_the_api_stay(send, merchant):
     send(0, NINE)
     send_price(merchant, 10, day=0)
-    assert send(1, range(1, 9)).lapsing == 1
+    send(1, range(1, 9))
+    assert gone() == [9]
     send_price(merchant, 9, day=2)
-    assert send(3, range(1, 9)).lapsing == 0
-    assert (send(40, range(1, 9)).lapsed, gone()) == (0, [])
+    for day in (3, 40):
+        send(day, range(1, 9))
+        assert gone() == []
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_wine_with_a_new_id_stays_and_never_falls_back_to_its_old_row(send):
     send(0, ALL)
-    for day in (1, 31):
-        assert send(day, NINE, row(10, 25, id="new")).lapsing == 0
+    send(1, NINE, row(10, 25, id="new"))
     assert prices()["wn_10"] == "25.00"
-    send(32, NINE, absent="withdraw")
+    send(2, NINE)
     assert gone() == [10]
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_an_unreadable_row_in_every_file_does_not_keep_missing_wines_for_ever(send):
+def test_an_upgrade_ends_the_offers_that_a_report_has_warned_of(send):
     send(0, ALL)
-    for day in (1, 31):
-        assert send(day, NINE, row(11, id="", title="")).nameless == 1
-    assert gone() == [10]
+    send(1, range(1, 9), absent="keep")
+    MissingRow.objects.filter(source_id="sku-10").update(lapses_at=at(24 * 31))
+    CatalogueSettings.objects.update(absent="lapse")
+    call_command("run_job", "unsupported-offers")
+    assert (gone(), Listing.objects.get(source_id="sku-10").price) == ([10], None)
 
 
 def upgrade():
@@ -164,12 +207,12 @@ def upgrade():
 
 @pytest.mark.expensive
 @pytest.mark.django_db(transaction=True)
-def test_rows_that_left_before_an_upgrade_get_a_whole_month_of_warnings(send):
+def test_rows_that_left_before_an_upgrade_end_with_the_next_whole_list(send):
     for day in range(6):
         send(day, range(1 + day, 6 + day), absent="report")
     upgrade()
-    assert (send(200, range(6, 11)).lapsing, gone()) == (5, [])
-    assert (send(230, range(6, 11)).lapsed, gone()) == (5, [1, 2, 3, 4, 5])
+    send(200, range(6, 11))
+    assert gone() == [1, 2, 3, 4, 5]
 
 
 @pytest.mark.slow

@@ -1,7 +1,7 @@
 """Lets missing rows lapse for the merchants for which nobody has chosen to keep them.
 
-It also finds the rows that are missing already, in the reports that named them. It ends nothing: their notice begins
-with the next report.
+It also finds the rows that are missing already, in the reports that named them. Their offers end with the next
+whole list.
 """
 
 from jobs.lib.database import execute

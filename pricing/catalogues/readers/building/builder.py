@@ -30,7 +30,13 @@ from pricing.catalogues.readers.cells.bottles import BottleCells, BottleColumns,
 from pricing.catalogues.readers.cells.packs import try_find_packing
 from pricing.catalogues.readers.cells.price_units import UNCLEAR, PriceUnit, read_unit_cell
 from pricing.catalogues.readers.cells.prices import estimate_amount, is_no_price
-from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, has_expired, join_dates
+from pricing.catalogues.readers.cells.sales import (
+    UnclearDatesError,
+    current_price,
+    find_end,
+    has_expired,
+    join_dates,
+)
 from pricing.catalogues.readers.cells.sizes import add_unit, are_units
 from pricing.catalogues.readers.cells.tax import override, read_tax_cell, to_fields
 from pricing.catalogues.readers.columns.drinks import Categories
@@ -95,6 +101,7 @@ class RowBuilder:
         self.tags = TagColumns(layout.columns, sheet)
         hiding = (ColumnKind.OFFER_TYPE, ColumnKind.BUNDLE, ColumnKind.EXPIRY)
         self.may_hide = bool(self.status_places) or any(kind in places for kind in hiding)
+        self.expiry_place = self.place(ColumnKind.EXPIRY)
         self.size_column = self.column(ColumnKind.SIZE)
         self.after_size_place = self._find_column_after_size()
         self.has_size_units = self.after_size_place != EMPTY and are_units(sheet.values(self.after_size_place))
@@ -201,9 +208,9 @@ class RowBuilder:
         fields["producer"], name = self.names.read(cells)
         fields["title"] = name
         self._identify_product(fields, cells, unit)
-        if cells[self.sale_place]:
+        if cells[self.sale_place] or cells[self.expiry_place]:
             try:
-                fields["price"] = self._current_price(fields["price"], cells)
+                fields["price"], fields["ends_at"] = self._current_price(fields["price"], cells)
             except UnclearDatesError as error:
                 return RejectedRow(line, ColumnKind.SALE_DATES, str(error), fields["source_id"])
         if cells[self.quantity_place] or cells[self.cases_place]:
@@ -337,15 +344,17 @@ class RowBuilder:
             pack = unit.pack
         return size_in_ids.write_cells(self.size_column.size(cells.size) or cells.section_size, pack, title, unit.per)
 
-    def _current_price(self, regular: str, cells: list[str]) -> str:
-        """Returns the sale price within its dates, or else the regular one. Raises UnclearDatesError."""
+    def _current_price(self, regular: str, cells: list[str]) -> tuple[str, str]:
+        """Returns the sale price within its dates or else the regular one, and its end. Raises UnclearDatesError."""
         dates = cells[self.place(ColumnKind.SALE_DATES)]
         begins = cells[self.place(ColumnKind.SALE_BEGINS)]
         ends = cells[self.place(ColumnKind.SALE_ENDS)]
-        return current_price(regular, cells[self.sale_place], dates or join_dates(begins, ends), self.now)
+        sale, period = cells[self.sale_place], dates or join_dates(begins, ends)
+        ends_at = find_end(sale=sale, dates=period, expiry=cells[self.expiry_place], now=self.now)
+        return current_price(regular, sale, period, self.now), ends_at
 
     def _is_for_sale(self, cells: list[str]) -> bool:
-        if has_expired(cells[self.place(ColumnKind.EXPIRY)], self.now):
+        if has_expired(cells[self.expiry_place], self.now):
             return False
         offer_type = cells[self.place(ColumnKind.OFFER_TYPE)]
         bundle = cells[self.place(ColumnKind.BUNDLE)]

@@ -1,12 +1,14 @@
-"""Tells by a row's dates whether its sale price counts, and whether the row has expired. Pure."""
+"""Tells by a row's dates whether its sale price counts, whether the row has expired, and when it will. Pure."""
 
 from __future__ import annotations
 
 import re
-from datetime import UTC, datetime, time, timedelta
+from datetime import UTC, date, datetime, time, timedelta
 from functools import lru_cache
 
 from pricing.catalogues.readers.cells.prices import is_no_price
+
+NO_END = date(2999, 1, 1)
 
 
 class UnclearDatesError(Exception):
@@ -24,16 +26,34 @@ def current_price(regular: str, sale: str, dates: str, now: datetime) -> str:
 
 
 def has_expired(expiry: str, now: datetime) -> bool:
+    expires_at = _read_expiry(expiry)
+    return expires_at is not None and expires_at <= now
+
+
+def find_end(*, sale: str, dates: str, expiry: str, now: datetime) -> str:
+    """Returns when the price that counts at `now` ends, in ISO 8601, or "". Raises UnclearDatesError."""
+    ends = []
+    if sale and dates and not is_no_price(sale):
+        sale_begins, sale_ends = parse_period(dates)
+        if sale_begins <= now < sale_ends:
+            ends.append(sale_ends)
+    if expires_at := _read_expiry(expiry):
+        ends.append(expires_at)
+    stated = [end for end in ends if end.year < NO_END.year]
+    return min(stated).isoformat() if stated else ""
+
+
+def _read_expiry(expiry: str) -> datetime | None:
     """Reads Google's `expiration_date`. A date means the midnight that begins it, and any other text nothing."""
     try:
-        return _parse_time(expiry.strip(), is_end=False) <= now
+        return _parse_time(expiry.strip(), is_end=False)
     except (ValueError, OverflowError):
-        return False
+        return None
 
 
 def join_dates(begins: str, ends: str) -> str:
     """Joins two dates, either of which may be missing, to a period in Google's format."""
-    return f"{begins or '1900-01-01'}/{ends or '2999-01-01'}" if begins or ends else ""
+    return f"{begins or '1900-01-01'}/{ends or NO_END}" if begins or ends else ""
 
 
 @lru_cache(maxsize=1024)  # the sales of a shop share their dates

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_other_sale
 from pricing.catalogues.readers.cells.packs import add_measure, read_pack
-from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, has_expired
+from pricing.catalogues.readers.cells.sales import UnclearDatesError, current_price, find_end, has_expired
 from pricing.catalogues.readers.cells.size_in_ids import write_pack
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.product_lists import xml_products
@@ -69,6 +69,7 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
             unclear=bottles.unclear,
             gtin=gtin,
             price=price,
+            ends_at=find_end(sale=sale, dates=dates, expiry=get("g:expiration-date", ""), now=now),
             availability=_read_availability(product, now),
             url=get("g:link") or get("link") or get("link@href") or "",
             image_url=get("g:image-link") or get("image-link") or "",
