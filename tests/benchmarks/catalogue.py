@@ -6,6 +6,7 @@ product's code, and reports its time and memory. For comparison, the server copi
 table and with INSERT … SELECT into one with the columns of a listing.
 
     --rows 1000000   number of rows; --changed 0.05 the share of changed prices
+    --missing 0.2    the share of rows that tonight's file lacks, so that their offers lapse
     --profile        prints the time by function
 """
 
@@ -22,8 +23,12 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
+from decimal import Decimal
 from pathlib import Path
+from random import Random
+from threading import Event
 
 from tests.benchmarks import server
 from tests.benchmarks.process import server_cpu_seconds
@@ -54,12 +59,14 @@ def row(n: int, price: str) -> str:
     )
 
 
-def write(path: Path, rows: int, changed: float) -> None:
+def write(path: Path, rows: int, changed: float, missing: float = 0) -> None:
     """Writes a catalogue in which about one price in twenty is a dollar lower than the night before."""
     every = round(1 / changed) if changed else 0
     with path.open("w", encoding="utf-8") as file:
         file.write(HEAD)
         for n in range(1, rows + 1):
+            if missing and n % round(1 / missing) == 0:
+                continue
             price = 20 + n % 300
             file.write(row(n, f"{price - 1 if every and n % every == 0 else price}.00"))
 
@@ -68,6 +75,7 @@ def read(words: Sequence[str] | None = None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.catalogue")
     parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--changed", type=float, default=0.05)
+    parser.add_argument("--missing", type=float, default=0)
     parser.add_argument("--profile", action="store_true")
     parser.add_argument("--keep", action="store_true", help="leave the filled database, and use it if it is there")
     parser.add_argument("--child", choices=("prepare", "take"), help=argparse.SUPPRESS)
@@ -91,6 +99,7 @@ def main() -> None:
         print(f"    {name:<10} {seconds:6.1f} s")
     print(f"  plain:   {options.rows / plain:>9,.0f} rows/s, {plain:.1f} s: COPY and INSERT … SELECT of the same rows")
     print(f"  ratio:   {taken['seconds'] / plain:.1f}")
+    print(f"  beside:  another merchant's price of one of the wines took at most {taken['longest_request']:.2f} s")
     print(f"  counted: {taken['counts']}")
 
 
@@ -99,7 +108,7 @@ def measured(options: argparse.Namespace) -> tuple[dict, float, float]:
     with tempfile.TemporaryDirectory() as folder:
         before, tonight = Path(folder) / "before.csv", Path(folder) / "tonight.csv"
         write(before, options.rows, 0)
-        write(tonight, options.rows, options.changed)
+        write(tonight, options.rows, options.changed, options.missing)
         filled = f"{DATABASE}-{options.rows}"
         if not (options.keep and exists(filled)):
             server.create(filled)
@@ -192,9 +201,15 @@ def take(path: Path, profile: bool) -> dict:
         merchant=merchant, name=path.name, data=blocks(path), as_of=TONIGHT, send=False, by="bench", now=TONIGHT
     )
     lap("receive")
-    importer.run(file_id=file.pk, now=TONIGHT, progress=lambda file: lap(file.status))
-    lap("done")
-    seconds = time.perf_counter() - began
+    is_done = Event()
+    with ThreadPoolExecutor(1) as pool:
+        requests = pool.submit(send_prices, is_done)
+        try:
+            importer.run(file_id=file.pk, now=TONIGHT, progress=lambda file: lap(file.status))
+        finally:
+            is_done.set()
+        lap("done")
+        seconds = time.perf_counter() - began
     if profiler:
         profiler.disable()
         pstats.Stats(profiler, stream=sys.stderr).sort_stats("tottime").print_stats(45)
@@ -205,8 +220,28 @@ def take(path: Path, profile: bool) -> dict:
         "cpu": time.process_time(),
         "memory_mb": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024,
         "parts": parts,
-        "counts": {name: getattr(file, name) for name in report.COUNTS},
+        "counts": {name: getattr(file, name) for name in (*report.COUNTS, "lapsed")},
+        "longest_request": max(requests.result(), default=0),
     }
+
+
+def send_prices(is_done: Event) -> list[float]:
+    """Records another merchant's prices of the same wines, ten a second. Returns the seconds that each took."""
+    from django.db import connection
+
+    from pricing.models import Merchant, Wine
+    from pricing.offers.services import record_observations
+    from pricing.price_rules import PriceObservation
+
+    merchant = Merchant.objects.create(id="mch_beside", name="Beside")
+    wines, random, durations = Wine.objects.count(), Random(1), []
+    while not is_done.wait(0.1):
+        observation = PriceObservation.of(f"wn_{random.randint(1, wines)}", Decimal(50), "USD", TONIGHT)
+        began = time.perf_counter()
+        record_observations(merchant=merchant, observations=[observation], attributes={}, now=TONIGHT)
+        durations.append(time.perf_counter() - began)
+    connection.close()
+    return durations
 
 
 def blocks(path: Path) -> Iterator[bytes]:

@@ -126,10 +126,8 @@ def test_a_sale_is_not_emailed_or_sold_after_its_end(hours_left, is_over):
 
 def test_a_google_item_ends_when_it_expires():
     end = timezone.now() - timedelta(hours=1)
-    item = (
-        f"<g:id>1</g:id><title>Cuvée 1 2019 75cl</title><g:price>40 USD</g:price>"
+    item = "<g:id>1</g:id><title>Cuvée 1 2019 75cl</title><g:price>40 USD</g:price>"
     item += f"<g:expiration_date>{end.isoformat()}</g:expiration_date>"
-    )
     feed = f'<rss xmlns:g="http://base.google.com/ns/1.0"><item>{item}</item></rss>'
     taken(cast.merchant(), feed.encode(), name="feed.xml")
     assert prices() == {"wn_1": "40.00"}

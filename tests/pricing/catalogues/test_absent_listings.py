@@ -94,21 +94,21 @@ def test_the_price_of_a_webhook_listing_replaces_that_of_an_absent_one(merchant,
 
 @pytest.mark.slow
 def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
-    file = taken(merchant, csv(row(1, 18), *map(row, range(2, 8))), hours=24, absent="withdraw")
+    file = taken(merchant, csv(row(1, 18), *map(row, range(2, 7))), hours=24, absent="withdraw")
     assert file.shrunken
-    assert counts(file) == {"changed": 1, "unchanged": 6}
-    assert len(prices()) == 10
-    assert "far fewer rows" in report.notes(file)[0]
+    assert counts(file) == {"changed": 1, "unchanged": 5, "absent": 4}
+    assert (len(prices()), file.lapsed) == (6, 4)
+    assert "lacks many rows" in report.notes(file)[0]
     assert CatalogueSettings.objects.get().rows == 10
 
 
 @pytest.mark.expensive
 def test_a_person_can_accept_a_size_on_its_first_day(merchant, before):
-    small = csv(*map(row, range(1, 8)))
+    small = csv(*map(row, range(1, 7)))
     first = taken(merchant, small, hours=24, absent="withdraw")
     assert taken(merchant, small, hours=25).shrunken
     assert importer.accept_size(file_id=first.pk)
-    assert counts(taken(merchant, small, hours=26)) == {"unchanged": 7, "absent": 3, "withdrawn": 3}
+    assert taken(merchant, small, hours=26).is_complete
 
 
 @pytest.mark.slow
@@ -159,21 +159,21 @@ def test_an_unreadable_file_is_refused_and_withdraws_nothing(merchant, before, d
 
 
 @pytest.mark.slow
-def test_the_listing_of_an_unreadable_row_with_an_id_is_not_absent(merchant, before):
+def test_the_listing_of_an_unreadable_row_with_an_id_is_not_absent_but_lapses(merchant, before):
     rows = [*map(row, range(1, 9)), row(9, title="")]
     file = taken(merchant, csv(*rows), hours=24, absent="withdraw")
     assert counts(file) == {"unchanged": 8, "unread": 1, "absent": 1, "withdrawn": 1}
-    assert "wn_9" in prices()
+    assert AnyOffer.objects.get(wine="wn_9").lapsed_at
+    assert "wn_9" not in prices()
     assert "wn_10" not in prices()
 
 
 @pytest.mark.slow
-def test_a_row_without_id_and_name_may_be_any_absent_listing_so_none_is_withdrawn(merchant, before):
+def test_a_row_without_id_and_name_may_be_any_absent_listing_so_they_only_lapse(merchant, before):
     file = taken(merchant, csv(*map(row, range(1, 9)), row(9, id="", title="")), hours=24, absent="withdraw")
     assert (file.nameless, counts(file)) == (1, {"unchanged": 8, "unread": 1, "absent": 2})
     assert named(file) == ["sku-10", "sku-9"]
-    assert len(prices()) == 10
-    assert "may be among them" in report.notes(file)[0]
+    assert (len(prices()), file.lapsed) == (8, 2)
 
 
 @pytest.mark.slow
