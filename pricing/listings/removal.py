@@ -48,13 +48,11 @@ def lapse_rows(
     _lapse_locked(merchant, on_sale, reason, at, attributes, now)
 
 
-def restore(
-    merchant: Merchant, prices: Mapping[str, tuple[Decimal | None, int | None]], *, removed_at: datetime, now: datetime
-) -> None:
-    """Gives listings their prices and quantities back, unless they have changed since. Call it in a transaction."""
+def restore(merchant: Merchant, prices: Mapping[str, Decimal | None], *, removed_at: datetime, now: datetime) -> None:
+    """Gives listings their prices back, by source ID, unless they have changed since. Call it in a transaction."""
     listings = [each for each in _lock(merchant, list(prices)) if each.occurred_at == removed_at]
     for listing in listings:
-        listing.price, listing.quantity = prices[listing.source_id]
+        listing.price = prices[listing.source_id]
         listing.in_file = True
     state.save(listings)
     # Each listing takes over from its own end, unless the merchant has sent a price or an end through the API since.
@@ -80,7 +78,7 @@ def _lapse_locked(
 ) -> None:
     for listing in listings:
         listing.details_digest = listing.price_digest = None
-        state.remove_price(listing, at)
+        state.remove_price(listing, at, is_lapse=True)
     state.save(listings)
     ended = _find_without_price(listings, at, reason, is_lapse=True)
     wines = lock_wines(listing.wine_id for listing in listings)
@@ -135,7 +133,7 @@ def remove_from_file(
             listing.missing_since = None
         gone = listings if withdrawal_reason else _find_replaced(merchant, listings)
         for listing in gone:
-            state.remove_price(listing, at)
+            state.remove_price(listing, at, is_lapse=is_lapse)
         state.save(listings)
         if not gone:
             return []

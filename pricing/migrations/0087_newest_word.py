@@ -23,6 +23,5 @@ class Migration(migrations.Migration):
         migrations.AddField(
             "missingrow", "price", models.DecimalField(blank=True, decimal_places=2, max_digits=14, null=True)
         ),
-        migrations.AddField("missingrow", "quantity", models.IntegerField(null=True)),
         migrations.AddField("listing", "ends_at", models.DateTimeField(editable=False, null=True)),
     ]

@@ -298,3 +298,23 @@ def test_a_first_count_that_is_older_than_the_operators_number_changes_nothing()
     count = StockCount("wn_4417", 9, cast.NOW - timedelta(minutes=1), Decimal(1), "USD", is_new=False)
     count_bottles(item, count)
     assert (item.on_hand, item.counted) == (3, None)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["", MONTROSE.replace("154.00", "#N/A") + ",12\n"])
+def test_bottles_that_we_have_sold_stay_sold_when_a_lapsed_row_returns(
+    seller: Merchant, provider: PaymentServer, fault: str
+) -> None:
+    def send_file(rows: str) -> None:
+        hours = (timezone.now() - cast.NOW) / timedelta(hours=1)
+        other = "B2" + MONTROSE[2:].replace("Montrose", "Talbot")
+        importing.taken(seller, f"{CSV},stock\n{rows}{other},1\n".encode(), hours=hours)
+
+    send_file(f"{MONTROSE},12\n")
+    item = StockItem.objects.get(wine="wn_4417")
+    buy(buyer(provider), item, 3)
+    work()
+    send_file(fault)
+    assert selectors.get_item(item.pk).free == 0
+    send_file(f"{MONTROSE},12\n")
+    assert selectors.get_item(item.pk).free == 9
