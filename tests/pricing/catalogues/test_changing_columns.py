@@ -193,7 +193,7 @@ def test_alerts_follow_a_corrected_listing_and_hear_only_of_true_prices(correct,
     correct(file, {"sheet0-column_2": "quantity", "sheet0-column_3": "price"})
     assert subjects() == []
     assert set(Alert.objects.values_list("wine", flat=True)) == {known.pk}
-    assert PriceHistory.objects.filter(wine=known, price_usd=30).exists() == has_alert_on_second
+    assert not PriceHistory.objects.filter(price_usd=30).exists()
 
     taken(second, csv("Hollin Barolo,2019,30,135", head=head), hours=24)
     [subject] = subjects()

@@ -89,14 +89,13 @@ def test_every_row_is_counted_once_by_its_result(merchant):
 
 
 @pytest.mark.slow
-def test_a_rejected_row_keeps_the_old_price_and_is_read_again_from_the_next_file(merchant):
+def test_a_rejected_row_loses_its_offer_and_is_read_again_from_the_next_file(merchant):
     shelf(1)
     taken(merchant, csv(row(1)))
     for night in (1, 2):
         assert counts(taken(merchant, csv(row(1, "twenty")), hours=24 * night)) == {"rejected": 1}
-    assert prices() == {"wn_1": "20.00"}
-    assert AnyOffer.objects.get().seen_at == at(0)
-    assert counts(taken(merchant, csv(row(1)), hours=72)) == {"unchanged": 1}
+    assert prices() == {}
+    assert counts(taken(merchant, csv(row(1)), hours=72)) == {"changed": 1}
     assert AnyOffer.objects.get().seen_at == at(72)
 
 
@@ -107,7 +106,7 @@ def test_a_held_price_is_held_once_and_counted_in_each_file(merchant):
     for night in (1, 2):
         assert counts(taken(merchant, csv(row(1, 2000)), hours=24 * night)) == {"held": 1}
     assert HeldPrice.objects.count() == 1
-    assert prices() == {"wn_1": "20.00"}
+    assert prices() == {}
 
 
 @pytest.mark.slow
@@ -317,5 +316,5 @@ def test_a_missing_last_line_break_is_accepted_if_the_merchants_files_have_none(
         assert counts(taken(merchant, whole.rstrip(), hours=24 * night)).get("unread") is None
     assert counts(taken(merchant, whole, hours=48)) == {"unchanged": 3}
     cut = taken(merchant, whole[:-2], hours=72, absent="withdraw", smallest_share=1)
-    assert counts(cut) == {"unchanged": 2, "unread": 1, "absent": 1}
+    assert counts(cut) == {"unchanged": 2, "unread": 1}
     assert prices() == {"wn_1": "21.00", "wn_2": "22.00", "wn_3": "23.00"}

@@ -119,7 +119,7 @@ def test_a_rejected_row_does_not_change_a_sold_out_listing(merchant):
     count = len(published())
     file = taken(merchant, stock(row(1, 24, "ask us"), row(1, 20, "ask us", id="sku-b")), hours=48)
     assert counts(file) == {"rejected": 2}
-    assert len(published()) == count
+    assert [message["body"]["is_lapse"] for message in published()[count:]] == [True]
     assert Listing.objects.get(source_id="sku-b").price is None
 
 
@@ -151,7 +151,7 @@ def test_an_id_without_its_leading_zeros_is_the_same_listing(merchant):
     assert counts(taken(merchant, saved, hours=24, smallest_share=10)) == {"changed": 2, "absent": 2}
     # 34 can be either of two, and is a listing of its own.
     assert sorted(Listing.objects.values_list("source_id", flat=True)) == ["0012", "0034", "034", "34"]
-    assert prices() == {"wn_1": "18.00", "wn_2": "18.00", "wn_3": "20.00"}
+    assert prices() == {"wn_1": "18.00", "wn_2": "18.00"}
 
 
 def test_shortened_ids_withdraw_no_offer(merchant):
@@ -173,12 +173,12 @@ def test_a_row_whose_vintage_or_size_becomes_doubtful_gives_its_wine_no_price(me
 
 
 @pytest.mark.parametrize("overrides", [{"size": "case"}, {"title": "OWC Cuvée 1"}])
-def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
+def test_a_row_with_an_unclear_size_has_no_offer_until_it_is_clear(merchant, overrides):
     shelf(1)
     taken(merchant, stock(row(1)))
     for night in (1, 2):
         assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=24 * night)) == {"unmatched": 1}
-        assert prices() == {"wn_1": "20.00"}
+        assert prices() == {}
     assert counts(taken(merchant, stock(row(1, 18, stock="sold out", **overrides)), hours=72)) == {"kept": 1}
     assert prices() == {}
     assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=96)) == {"unmatched": 1}
@@ -186,14 +186,10 @@ def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
     assert prices() == {"wn_1": "18.00"}
 
 
-@pytest.mark.parametrize(("price", "is_lapsed"), [(18, True), (20, False)])
-def test_an_offer_lapses_a_week_after_its_row_turned_unclear_if_the_price_is_another(merchant, price, is_lapsed):
+@pytest.mark.parametrize("price", [18, 20])
+def test_an_offer_lapses_when_its_row_turns_unclear_whatever_its_price(merchant, price):
     shelf(1)
-    for day in (-30, -9):
-        taken(merchant, stock(row(1)), hours=24 * day)
-    for day in (-8, -2):
-        taken(merchant, stock(row(1, price, size="case")), hours=24 * day)
-        assert prices() == {"wn_1": "20.00"}
-    taken(merchant, stock(row(1, price, size="case")), hours=-24)
-    assert prices() == ({} if is_lapsed else {"wn_1": "20.00"})
-    assert (AnyOffer.objects.get().lapsed_at is not None) == is_lapsed
+    taken(merchant, stock(row(1)))
+    taken(merchant, stock(row(1, price, size="case")), hours=24)
+    offer = AnyOffer.objects.get()
+    assert (prices(), offer.lapsed_at) == ({}, offer.withdrawn_at)

@@ -49,9 +49,9 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
         importer.run(file_id=pk, now=at(24))
 
     def check_after_crash():
-        """What is counted as changed or withdrawn is what is published, at every moment."""
+        """What is counted as changed, withdrawn or rejected is what is published, at every moment."""
         file = CatalogueFile.objects.get(pk=pk)
-        assert len(published()) == len(BEFORE) + file.changed + file.withdrawn
+        assert len(published()) == len(BEFORE) + file.changed + file.withdrawn + file.rejected
         assert CatalogueRemark.objects.filter(file=file, kind="rejected").count() == file.rejected
 
     def recover():
@@ -61,8 +61,8 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
     def check_end(where):
         file = CatalogueFile.objects.get(pk=pk)
         assert (file.status, counts(file)) == ("done", EXPECTED), where
-        assert prices() == {"wn_1": "18.00", "wn_2": "20.00", "wn_3": "20.00", "wn_5": "20.00"}, where
-        assert len(published()) == len(BEFORE) + 3, where
+        assert prices() == {"wn_1": "18.00", "wn_2": "20.00", "wn_5": "20.00"}, where
+        assert len(published()) == len(BEFORE) + 4, where
         staging.drop_unused()
         assert stages() == [], where
 

@@ -99,14 +99,21 @@ def test_a_divided_price_and_a_guessed_size_end_without_a_refusal_or_an_email(id
 def test_an_upgrade_ends_no_offer_of_another_vintage_that_the_list_lacks():
     with guessing():
         send("a", "Halmos Tokaji;2016;75;60", "Halmos Tokaji;2017;500;45", head="Wine;Vintage;Size;Price")
-    send("a", "Falk Riesling;2019;75;18", "Halmos Tokaji;2017;500;45", head="Wine;Vintage;Size;Price", day=1)
+    send(
+        "a",
+        "Falk Riesling;2019;75;18",
+        "Halmos Tokaji;2017;500;45",
+        head="Wine;Vintage;Size;Price",
+        day=1,
+        absent="keep",
+    )
     assert offers() == [(750, 18), (750, 60)]
 
 
-def test_a_row_that_its_merchant_makes_unclear_keeps_its_offer():
+def test_a_row_that_its_merchant_makes_unclear_loses_its_offer():
     send("a", f"1;{BOTTLE}", head=f"SKU;{HEAD}")
-    send("a", "1;Hollin Barolo;2016;6xDbl;70", head=f"SKU;{HEAD}", day=1)
-    assert offers() == [(750, 70)]
+    taken(Merchant.objects.get(), csv("1;Hollin Barolo;2016;6xDbl;70", head=f"SKU;{HEAD}"), hours=24)
+    assert offers() == []
 
 
 def test_a_new_size_arrives_although_it_takes_the_id_of_the_row_below_it():

@@ -1,16 +1,13 @@
 """A listing takes what its merchant sends, unless that is older or has become unclear."""
 
 from copy import copy
-from datetime import timedelta
 
 import pytest
-from django.conf import settings
 
 from pricing.listings import state
 from tests.helpers.pricing.listed_products import MONTROSE, PALMER, at, case, pair, sent, stored
 
 UNCLEAR = "Ch. Montrose 2016 OWC"
-GRACE = settings.SOURCE_GRACE_PERIOD // timedelta(minutes=1)
 
 
 def matched(*arguments, **columns):
@@ -80,10 +77,8 @@ def test_a_listing_keeps_its_system_id_whichever_source_has_told_it(old, new):
 @pytest.mark.parametrize(
     ("listing", "new", "price", "wine_id"),
     [
-        case("another price", matched(), sent(180, UNCLEAR, minutes=1), 30, "wn_4417"),
-        case("at the end of the grace period", matched(), sent(180, UNCLEAR, minutes=GRACE), 30, "wn_4417"),
-        case("after the grace period", matched(), sent(180, UNCLEAR, minutes=GRACE + 1), None, "wn_4417"),
-        case("the same price after it", matched(), sent(30, UNCLEAR, minutes=GRACE + 1), 30, "wn_4417"),
+        case("another price", matched(), sent(180, UNCLEAR, minutes=1), None, "wn_4417"),
+        case("the same price", matched(), sent(30, UNCLEAR, minutes=1), None, "wn_4417"),
         case("sold out", matched(), sent(30, UNCLEAR, in_stock=False), None, "wn_4417"),
         case("no price", matched(), sent(None, UNCLEAR), None, "wn_4417"),
         case("no data yet", matched(None, minutes=None), sent(180, UNCLEAR), None, "wn_4417"),

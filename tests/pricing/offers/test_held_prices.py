@@ -1,5 +1,6 @@
 from datetime import timedelta
 from decimal import Decimal
+from unittest.mock import ANY
 
 import pytest
 
@@ -21,13 +22,17 @@ def held(merchant, wine):
     return HeldPrice.objects.get()
 
 
+def announced():
+    return [each["body"]["new_price_usd"] for each in published() if "new_price_usd" in each["body"]]
+
+
 def test_a_released_price_is_the_price_and_announced(held):
     outcome = release_held_prices.release(held_id=held.pk, by="7", now=NOW + 2 * HOUR)
     assert outcome.verdict is PriceVerdict.APPLIED
     assert AnyOffer.objects.get().price_usd == Decimal("9.00")
-    [message] = published()
+    _lapse, message, _return = published()
     assert message["body"]["old_price_usd"] == Decimal("189.00")
-    assert message["attributes"] == {"released_by": "7"}
+    assert message["attributes"] == {"released_by": "7", "lapsed": ANY}
     assert not HeldPrice.objects.exists()
 
 
@@ -35,20 +40,20 @@ def test_a_price_is_released_once(held):
     release_held_prices.release(held_id=held.pk, by="7", now=NOW)
     assert release_held_prices.release(held_id=held.pk, by="7", now=NOW) is None
     assert not release_held_prices.reject(held_id=held.pk)
-    assert len(published()) == 1
+    assert announced() == [Decimal(9)]
 
 
-def test_a_rejected_price_leaves_no_trace_in_offers_or_events(held):
+def test_a_rejected_price_is_not_announced_and_does_not_bring_the_old_one_back(held):
     assert release_held_prices.reject(held_id=held.pk)
     assert release_held_prices.release(held_id=held.pk, by="7", now=NOW) is None
     assert AnyOffer.objects.get().price_usd == Decimal("189.00")
-    assert published() == []
+    assert AnyOffer.objects.get().withdrawn_at
+    assert announced() == []
 
 
-def test_a_price_released_after_a_newer_one_arrived_is_history(held, merchant):
+def test_a_held_price_no_longer_waits_after_a_newer_one(held, merchant):
     record_observations(merchant=merchant, observations=[seen("150.00", NOW + 2 * HOUR)], attributes={}, now=NOW)
-    outcome = release_held_prices.release(held_id=held.pk, by="7", now=NOW)
-    assert outcome.verdict is PriceVerdict.STALE
+    assert release_held_prices.release(held_id=held.pk, by="7", now=NOW) is None
     assert AnyOffer.objects.get().price_usd == Decimal("150.00")
 
 
@@ -68,4 +73,4 @@ def test_a_price_that_is_rejected_while_its_release_waits_for_the_wine_is_not_pu
 
     monkeypatch.setattr(Wine.objects, "select_for_update", reject_first)
     assert release_held_prices.release(held_id=held.pk, by="7", now=NOW + 2 * HOUR) is None
-    assert (AnyOffer.objects.get().price_usd, published()) == (Decimal("189.00"), [])
+    assert (AnyOffer.objects.get().price_usd, announced()) == (Decimal("189.00"), [])

@@ -88,22 +88,23 @@ def test_a_price_from_before_the_last_confirmation_does_not_undo_it(merchant, wi
     assert AnyOffer.objects.get().price_usd == Decimal("189.00")
 
 
-def test_a_jump_is_held_for_a_person_and_announced_to_nobody(merchant, wine):
+def test_a_jump_is_held_for_a_person_and_the_old_price_lapses(merchant, wine):
     make_offer(merchant, wine, "189.00")
     [outcome] = record(merchant, seen("18900.00", NOW + HOUR))
     assert (outcome.verdict, outcome.event_id) == (PriceVerdict.HELD, None)
     held = HeldPrice.objects.get()
     assert (held.price_usd, held.last_price_usd, held.occurred_at) == (Decimal(18900), Decimal(189), NOW + HOUR)
     assert AnyOffer.objects.get().price_usd == Decimal("189.00")
-    assert published() == []
+    assert [message["body"]["is_lapse"] for message in published()] == [True]
 
 
 def test_a_feed_that_repeats_a_suspect_price_every_night_is_held_once(merchant, wine):
     make_offer(merchant, wine, "189.00")
     for night in range(1, 4):
         record(merchant, seen("18900.00", NOW + night * HOUR))
+    assert HeldPrice.objects.get().occurred_at == NOW + HOUR
     record(merchant, seen("18900.00", NOW + 5 * HOUR), seen("18900.00", NOW + 6 * HOUR), seen("0.10", NOW + 7 * HOUR))
-    assert sorted(HeldPrice.objects.values_list("price_usd", flat=True)) == [Decimal("0.10"), Decimal(18900)]
+    assert sorted(HeldPrice.objects.values_list("price_usd", flat=True)) == [Decimal("0.10")]
 
 
 def test_two_prices_of_a_wine_in_a_batch_are_applied_in_time_order(merchant, wine):
@@ -180,7 +181,7 @@ def test_a_thousand_observations_make_as_many_queries_as_four(merchant):
     wine_ids = [cast.wine(str(number)).pk for number in range(1004)]
     assert queries(wine_ids[:4]) == queries(wine_ids[4:])
     assert HeldPrice.objects.count() == 251
-    assert len(published()) == 1004 + 502
+    assert len(published()) == 1004 + 753
 
 
 def test_inside_a_callers_transaction_nothing_is_visible_before_its_commit(merchant, wine):

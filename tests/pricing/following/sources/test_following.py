@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from django.core.management import CommandError, call_command
 from django.db import connection
+from django.db.models import F
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -266,7 +267,7 @@ def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, 
 
 
 @pytest.mark.slow
-def test_a_shrunken_list_ends_no_offers_on_its_first_day_unless_an_operator_accepts_it(open_shop: OpenShop) -> None:
+def test_a_shrunken_list_only_lapses_offers_until_an_operator_accepts_it(open_shop: OpenShop) -> None:
     shelf(10)
     shop = open_shop(count=10)
     source = follow(shop)
@@ -274,7 +275,7 @@ def test_a_shrunken_list_ends_no_offers_on_its_first_day_unless_an_operator_acce
     for _ in range(3):
         check(source)
         assert "far fewer products" in source.error
-        assert len(prices()) == 10
+        assert (len(prices()), AnyOffer.objects.filter(withdrawn_at=F("lapsed_at")).count()) == (2, 8)
     assert source.file is not None
     assert importer.accept_size(file_id=source.file.pk)
     check(source)
