@@ -100,7 +100,7 @@ def _find_misread_files(file: CatalogueFile) -> list[CatalogueFile]:
 
 def _read_columns(file: CatalogueFile) -> set[tuple[str, str]]:
     """Returns the name and the kind of each column that the file's sheets have used."""
-    columns = set()
+    columns: set[tuple[str, str]] = set()
     for sheet in file.sheets or ():
         if not sheet["skipped"]:
             columns.update((key, kind) for key, kind in _kinds(sheet) if kind)

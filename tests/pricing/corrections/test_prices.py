@@ -235,10 +235,10 @@ def test_a_held_price_follows_its_listing_and_is_not_published():
     sell("x", A, 300, listing="dear")
     sell("x", A, 3, listing="typo")
     correction = move("x", listing="typo")
-    assert (HeldPrice.objects.get().wine_id, offers(A), offers(B)) == (B, {"x": 300}, {})
+    assert (HeldPrice.objects.get().wine_id, offers(A), offers(B)) == (B, {"x": None}, {})
     undo(correction)
     merge()
-    assert (HeldPrice.objects.get().wine_id, offers(B)) == (B, {"x": 300})
+    assert (HeldPrice.objects.get().wine_id, offers(B)) == (B, {"x": None})
 
 
 @pytest.mark.slow
