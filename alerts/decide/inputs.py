@@ -126,7 +126,7 @@ class WineNow(NamedTuple):
 
     offers            those in stock, the best first
     lapsed_price      the lowest price of those that have lapsed
-    lapsed_at         when the offer with that price lapsed
+    lapsed_since      when the offer with that price lapsed
     has_sold_out      whether the last change was that one has sold out
     has_other_offers  whether offers are in stock that do not count
 
@@ -137,7 +137,7 @@ class WineNow(NamedTuple):
     lapsed_price: Decimal | None = None
     has_sold_out: bool = False
     has_other_offers: bool = False
-    lapsed_at: datetime | None = None
+    lapsed_since: datetime | None = None
     past: PastPrices | None = None
     is_new_low: bool = False
 

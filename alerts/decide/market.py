@@ -114,13 +114,13 @@ class WineMarket:
             for offer in counted
             if offer.is_lapsed
         ]
-        lapsed_price, lapsed_at = min(lapsed, default=(None, None))
+        lapsed_price, lapsed_since = min(lapsed, default=(None, None))
         last = max(counted, key=lambda offer: (offer.updated_at, offer.withdrawn_at or offer.occurred_at), default=None)
         of_shop = (offer for offer in stored if shopper.merchant_id in (None, offer.conditions.merchant_id))
         return WineNow(
             offers=tuple(sorted(in_stock, key=_best_first)),
             lapsed_price=lapsed_price,
-            lapsed_at=lapsed_at,
+            lapsed_since=lapsed_since,
             has_sold_out=last is not None and last.withdrawn_at is not None and not last.is_lapsed,
             has_other_offers=any(not offer.withdrawn_at for offer in of_shop),
         )

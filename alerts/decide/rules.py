@@ -108,7 +108,7 @@ def _begin_to_watch(alert: AlertTerms, memory: WineMemory, wine: WineNow, now: d
     since = _watching_since(alert, now)
     price = min(filter(None, (_price_at(offer, since) for offer in wine.offers)), default=None)
     noted_price = price or wine.lapsed_price
-    if price and wine.lapsed_price and wine.lapsed_at and wine.lapsed_at >= since:  # a dearer shop only stands in
+    if price and wine.lapsed_price and wine.lapsed_since and wine.lapsed_since >= since:  # a dearer shop stands in
         noted_price = min(price, wine.lapsed_price)
     return memory._replace(is_new=False, is_met=price is not None, noted_price=noted_price)
 

@@ -69,11 +69,11 @@ def test_a_missing_listing_stops_counting_at_once_and_has_sold_out_the_second_ti
 def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop, kind, path):
     shop = open_shop(kind, count=10)
     source = follow(shop.address + path)
-    del shop.bottles[7:]
-    assert (check(source).failures, len(quoted())) == (1, 10)
+    del shop.bottles[6:]
+    assert (check(source).failures, len(quoted()), count_lapsed()) == (1, 6, 4)
     assert [stockist.trouble for stockist in list_all_stockists()] == [None]
     CatalogueFile.objects.update(as_of=F("as_of") - timedelta(days=1))
-    assert (check(source).failures, len(quoted()), count_lapsed()) == (0, 7, 3)
+    assert (check(source).failures, len(quoted()), count_lapsed()) == (0, 6, 0)
     assert shop.unchanged, "it has answered with 304"
 
 
