@@ -16,7 +16,7 @@ from tests.helpers.purchases.cast import buy, buyer, stock
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases import selectors
 from winecellar.purchases.models import Purchase, StockItem
-from winecellar.purchases.services import TotalChangedError
+from winecellar.purchases.services import NotEnoughStockError, TotalChangedError
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -56,9 +56,18 @@ def test_an_offer_in_another_currency_is_charged_in_it(provider: PaymentServer) 
 
 def test_stock_without_an_offer_has_a_price_of_its_own(provider: PaymentServer) -> None:
     item = stock(price="154.00")
-    AnyOffer.objects.update(price_usd="1.00", withdrawn_at=timezone.now())
+    AnyOffer.objects.all().delete()
     assert selectors.get_item(item.pk).price == Decimal("154.00")
     assert buy(buyer(provider), item).unit_price == Decimal("154.00")
+
+
+def test_an_operators_stock_is_not_sold_while_the_merchants_offer_has_ended(provider: PaymentServer) -> None:
+    item = stock(price="154.00")
+    AnyOffer.objects.update(withdrawn_at=timezone.now())
+    assert selectors.get_item(item.pk).on_hand == 0
+    with pytest.raises(NotEnoughStockError):
+        buy(buyer(provider), item)
+    assert not Purchase.objects.exists()
 
 
 @pytest.mark.parametrize(("price", "currency"), [("0", "USD"), ("-1", "USD"), ("5", "XXX")])
