@@ -90,6 +90,9 @@ class PriceSource(models.Model):
     unused_webhook_asked_at = models.DateTimeField(
         null=True, editable=False, help_text="When we last asked for its list because of such a webhook."
     )
+    is_contradicted = models.BooleanField(
+        default=False, db_default=False, editable=False, help_text="Its pages are dearer than its system’s list."
+    )
     checked_at = models.DateTimeField("last check", null=True, editable=False)
     succeeded_at = models.DateTimeField(
         "last success", null=True, editable=False, help_text="When its whole list was last imported."
@@ -226,6 +229,7 @@ class ListWait(models.Model):
         default=list, db_default=[], help_text="Earlier appearances, which a whole list must not bring back."
     )
     entered_price = native_price_field("The webhook’s price. Visitors may see another.")
+    # Remove after 0.15.0: 0.14.0 reads these three columns.
     displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
     discounted_price = native_price_field("What it has displayed after a plugin’s discount.")
     has_new_details = models.BooleanField(

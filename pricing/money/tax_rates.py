@@ -4,7 +4,6 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from pricing.money import CENT
 
-MIN_TAX_FACTOR = Decimal("1.045")  # 5%, less what rounding can take
 MAX_TAX_FACTOR = Decimal("1.28")  # Hungary's VAT is 27%
 TAX_RATES = (*range(5, 28), Decimal("8.1"), Decimal("25.5"))  # in per cent
 
@@ -16,15 +15,6 @@ def find_tax_factor(net: Decimal, gross: Decimal) -> Decimal | None:
         if abs(net * factor - gross) <= CENT:
             return factor
     return None
-
-
-def differ_by_tax_rate(one: Decimal, other: Decimal) -> bool:
-    return find_tax_factor(min(one, other), max(one, other)) is not None
-
-
-def may_differ_by_tax(one: Decimal, other: Decimal) -> bool:
-    """Returns whether two prices are close enough for any rate, also one that we do not know."""
-    return one / MAX_TAX_FACTOR <= other <= one * MAX_TAX_FACTOR
 
 
 def round_to_cent(amount: Decimal) -> Decimal:

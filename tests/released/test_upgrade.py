@@ -9,7 +9,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from io import StringIO
@@ -40,6 +40,7 @@ from jobs.testing import run_job, run_pending
 from pricing.catalogues import importer
 from pricing.corrections.services import undo
 from pricing.freshness.lapses import is_warned, senders_with_offers
+from pricing.freshness.missing_prices import find_missing_prices
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import (
     AnyOffer,
@@ -840,6 +841,14 @@ def test_its_waiting_price_gives_a_third_email_when_the_list_answers(upgraded: V
 
 
 @pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
+def test_its_shop_that_only_sends_webhooks_loses_their_prices_and_its_operator_is_warned(upgraded: Values) -> None:
+    assert list_prices("mch_1602") != []
+    run_job("webhook-prices")
+    assert list_prices("mch_1602") == []
+    assert "mch_1602 unasked" in [condition.subject for condition in find_missing_prices(timezone.now())]
+
+
+@pytest.mark.parametrize("upgraded", ["dd5524d2"], indirect=True)
 @pytest.mark.usefixtures("quayside", "without_pauses")
 def test_its_seven_waiting_deliveries_finish_the_half_drafted_report_and_give_three_emails(upgraded: Values) -> None:
     assert Delivery.objects.count() == 7
@@ -953,9 +962,11 @@ def test_its_two_waiting_products_give_no_email_while_their_shop_fails(upgraded:
     assert collect_emails() == [(CHARLIE, "$66")]
 
 
-def answer_for_products(shop: Shop, *products: dict[str, Any]) -> None:
-    """Lets the shop answer the request for these products, and no other."""
+def answer_for_products(shop: Shop, *products: dict[str, Any], others: Iterable[dict[str, Any]] = ()) -> None:
+    """Lets the shop answer the request for these products. A cut of exactly a rate of VAT also needs its list."""
     ids = "".join(f",{product['id']}" for product in products)
+    body = json.dumps([*products, *others]).encode()
+    shop.shows(f"{LIST}&catalog_visibility=catalog", body, headers={"X-WP-TotalPages": "1"})
 
     def answer(path: str) -> Answer:
         if path.endswith(ids):
@@ -974,7 +985,7 @@ def import_list(merchant_id: str, folder: Path, *lines: str) -> None:
 @pytest.mark.parametrize("upgraded", ["d84541d0"], indirect=True)
 @pytest.mark.usefixtures("without_pauses")
 def test_its_two_waiting_products_are_online_once_their_shop_answers(upgraded: Values, quayside: Shop) -> None:
-    answer_for_products(quayside, listed_product(702, 54), listed_product(703, 48))
+    answer_for_products(quayside, listed_product(702, 54), listed_product(703, 48), others=[listed_product(701, 42)])
 
     assert collect_emails() == [(CHARLIE, "$66"), (THABO, "$48")]
     offers = AnyOffer.objects.filter(merchant="mch_127_0_0_1_8169", withdrawn_at=None)

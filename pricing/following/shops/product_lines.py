@@ -7,13 +7,16 @@ webhooks, so a shop that is followed can start to send them.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 from pricing.tables.limits import UnreadableFileError
 from pricing.tables.text_stream import Text
 
 IN_STOCK, SOLD_OUT = "in stock", "out of stock"
+_AMOUNT = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,4})?")
 
 
 def read_products(text: Text) -> Iterator[tuple[int, Mapping[str, Any]]]:
@@ -22,7 +25,7 @@ def read_products(text: Text) -> Iterator[tuple[int, Mapping[str, Any]]]:
         if not line.strip():
             continue
         try:
-            document = json.loads(line, parse_float=str, parse_int=str)
+            document = parse_line(line)
         except (ValueError, RecursionError) as error:
             raise UnreadableFileError("This line is not a JSON document.", line=number) from error
         if isinstance(document, dict):
@@ -30,6 +33,15 @@ def read_products(text: Text) -> Iterator[tuple[int, Mapping[str, Any]]]:
         if not isinstance(document, list):
             raise UnreadableFileError("This line has no products.", line=number)
         yield from ((number, product) for product in document if isinstance(product, dict))
+
+
+def parse_line(line: str) -> Any:
+    """Returns a JSON document with its numbers as texts."""
+    return json.loads(line, parse_float=str, parse_int=str)
+
+
+def read_amount(text: str) -> Decimal | None:
+    return Decimal(text) if _AMOUNT.fullmatch(text) else None
 
 
 def get_text(node: Any, name: str) -> str:

@@ -12,8 +12,8 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from pricing.listings import state
-from pricing.listings.waits.shown_price_rules import is_same_or_taxed
 from pricing.models import Listing
+from pricing.money.tax_rates import find_tax_factor
 from pricing.names.listed import ListedPrice, ListingDetails
 
 
@@ -62,7 +62,7 @@ class Appearance(NamedTuple):
         """Returns whether both are the same, or `other` may be this entered price as visitors see it."""
         if self.price and other.price and self.is_entered and not other.is_entered:
             is_same_wine = (self.name, self.year) == (other.name, other.year)
-            return is_same_wine and is_same_or_taxed(self.price, other.price)
+            return is_same_wine and (self.price == other.price or find_tax_factor(self.price, other.price) is not None)
         return self == other
 
 

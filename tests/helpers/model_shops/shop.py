@@ -2,6 +2,7 @@
 
 import csv
 import io
+import json
 import time
 import uuid
 from collections.abc import Iterator
@@ -43,6 +44,8 @@ class ModelShop:
 
     def __init__(self, site, products: list[Product]) -> None:
         self.site, self.products = site, products
+        self.has_pages = self.has_markup = False
+        self.page_factor = Decimal(1)  # a plugin or a theme applies it on pages only
         self._is_list_frozen = False
         self._keeps_pauses = False
         self._unsent: list[tuple[str, dict, dict]] | None = None
@@ -62,7 +65,7 @@ class ModelShop:
     def prices_on_sale(self) -> list[tuple[ShopWine, Decimal]]:
         """Returns each price that a visitor can pay, with its wine."""
         return [
-            (product.wine_of(variant), self.paid(variant.entered))
+            (product.wine_of(variant), self.paid(variant.entered) * self.page_factor)
             for product in self.products
             for variant in product.variants
             if product.is_public and product.stock_of(variant)
@@ -186,6 +189,23 @@ class ModelShop:
         yield
         self.settle("source-checking")
         self.settle()
+
+    def show_pages(self, *, has_markup: bool = True) -> None:
+        """Until then, its product pages are missing, which spares a test the time for reading them."""
+        self.has_pages, self.has_markup = True, has_markup
+
+    def publish_pages(self, prices: dict[str, tuple[str, Decimal, Decimal]]) -> None:
+        """`prices` has each page's name, the price in its markup and the displayed one, by its path."""
+        for path, (name, marked_up, displayed) in prices.items():
+            offer = {"@type": "Offer", "price": f"{marked_up:.2f}", "priceCurrency": "USD", "availability": "InStock"}
+            product = json.dumps({"@context": "https://schema.org", "@type": "Product", "name": name, "offers": offer})
+            markup = f'<script type="application/ld+json">{product}</script>' if self.has_markup else ""
+            body = f'<main><h1>{name}</h1><p class="price">${displayed:.2f}</p><button>Add to cart</button></main>'
+            page = f"<!doctype html><html><head>{markup}</head><body>{body}</body></html>"
+            self.site.shows(path, page.encode(), headers={"Content-Type": "text/html; charset=utf-8"})
+        urls = "".join(f"<url><loc>{self.site.url(path)}</loc></url>" for path in prices)
+        sitemap = f'<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">{urls}</urlset>'
+        self.site.shows("/sitemap.xml", sitemap.encode())
 
     def publish_list(self) -> None:
         raise NotImplementedError

@@ -26,36 +26,47 @@ MAIN_MARKET = Market()
 
 
 class ShopifyShop(ModelShop):
+    """With a `home_market`, it gives us that if we ask for its country. Its markup lacks the `page_factor`."""
+
     system = "shopify"
     delivery_header, topic_header = "X-Shopify-Webhook-Id", "X-Shopify-Topic"
 
     def __init__(self, site, products: list[Product], *, market: Market = MAIN_MARKET) -> None:
         super().__init__(site, products)
         self.market = market
+        self.home_market: Market | None = None
         self.folder = market.folder
 
     def shown(self, entered: Decimal) -> Decimal:
-        return entered + self.market.surcharge
+        return entered + (self.home_market or self.market).surcharge
 
     def publish_list(self) -> None:
-        products = []
-        for product in self.products:
-            if product.is_public:
-                products.append(self._entry(product))
         self.site.shows(f"{self.folder}/", b'<!doctype html><script src="/cdn/shop/t/theme.js"></script>')
         self.site.shows("/meta.json", json.dumps(self.market.about).encode())
+        self._publish_market(self.market, "")
+        if self.home_market:
+            self._publish_market(self.home_market, f"&country={self.home_market.country}")
+        if self.has_pages:
+            pages = {}
+            for product in self.products:
+                price = self.shown(product.variants[0].entered)
+                pages[f"{self.folder}/products/{product.handle}"] = (product.name, price, price * self.page_factor)
+            self.publish_pages(pages)
+
+    def _publish_market(self, market: Market, query: str) -> None:
+        products = [self._entry(product, market) for product in self.products if product.is_public]
         cookies = [{}, {}]
-        if self.market.country:
-            cookies = [{"Set-Cookie": "cart_currency=USD"}, {"Set-Cookie": f"localization={self.market.country}"}]
+        if market.country:
+            cookies = [{"Set-Cookie": "cart_currency=USD"}, {"Set-Cookie": f"localization={market.country}"}]
         for page, entries in enumerate((products, []), start=1):
             body = json.dumps({"products": entries}).encode()
-            path = f"{self.folder}/products.json?limit=250&page={page}"
+            path = f"{self.folder}/products.json?limit=250&page={page}{query}"
             self.site.shows(path, body, headers=cookies[page - 1])
 
-    def _entry(self, product: Product) -> dict:
+    def _entry(self, product: Product, market: Market) -> dict:
         entry = self.document(product)
         for variant in entry["variants"]:
-            variant["price"] = str(self.shown(Decimal(variant["price"])))
+            variant["price"] = str(Decimal(variant["price"]) + market.surcharge)
         return entry
 
     def export_rows(self) -> list[list]:

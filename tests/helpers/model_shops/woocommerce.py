@@ -5,10 +5,12 @@ Its webhooks have fractions of a second, so that tests need not wait. The real o
 
 import copy
 import json
+import re
 from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
 from urllib.parse import parse_qsl, urlsplit
 
+from django.conf import settings
 from django.utils import timezone
 
 from tests.helpers.model_shops.products import Product, Variant
@@ -57,6 +59,9 @@ class WooCommerceShop(ModelShop):
     Webhooks are written for the `account` that is signed in, or else for a visitor. While `has_location` is false, they
     are written as cron does in a shop that geolocates: without VAT. Another plugin multiplies the prices of visitors by
     `visitors_factor`, but does not run in cron. While `ignores_include`, each request gets the whole list.
+
+    While it `locates_visitors`, its list lacks the VAT that it adds to entered prices. It then also takes us for a
+    visitor from a country with `our_vat` per cent, unless we say that we are a crawler. Its own country has 20.
     """
 
     system = "woocommerce"
@@ -66,7 +71,8 @@ class WooCommerceShop(ModelShop):
         super().__init__(site, products)
         self.tax_factor, self.suffix, self.has_location = Decimal(tax_factor), suffix, True
         self.discount, self.visitors_factor = 0, Decimal(1)
-        self.ignores_include = False
+        self.ignores_include = self.locates_visitors = False
+        self.our_vat = 20
         self.account: Viewer | None = None
         self.listed_attributes: list[dict] = []  # of each product in its list
         self.address: str | None = site.url("/")  # as its webhooks name it
@@ -113,10 +119,22 @@ class WooCommerceShop(ModelShop):
         return Viewer(self.tax_factor, self.discount, self.visitors_factor)
 
     @property
+    def our_viewer(self) -> Viewer:
+        if not self.locates_visitors or re.search("bot|crawl|spider", settings.FETCH_USER_AGENT.lower()):
+            return self.visitor
+        return self.visitor._replace(tax_factor=self.tax_factor / Decimal("1.2") * (100 + self.our_vat) / 100)
+
+    @property
+    def list_viewer(self) -> Viewer:
+        if self.locates_visitors and self.tax_factor > 1:
+            return self.visitor._replace(tax_factor=Decimal(1))
+        return self.our_viewer
+
+    @property
     def webhook_viewer(self) -> Viewer:
         if self.account:
             return self.account
-        return Viewer(self.tax_factor if self.has_location else Decimal(1), self.discount)
+        return Viewer(self.tax_factor if self.has_location and not self.locates_visitors else Decimal(1), self.discount)
 
     def price_html(self, variant: Variant, viewer: Viewer) -> str:
         """The plugin strikes out all that WooCommerce would display, except what that has struck out itself."""
@@ -146,6 +164,8 @@ class WooCommerceShop(ModelShop):
     def permalink(self, product: Product, variant: Variant | None = None) -> str:
         query = f"post_type=product&p={product.id}" if product.status == "draft" else f"product={product.handle}"
         choice = f"&attribute_pa_size={variant.size}" if variant and variant.size else ""
+        if self.has_pages and product.status != "draft" and not choice:
+            return self.site.url(f"/product/{product.handle}/")
         return self.site.url(f"/?{query}{choice}")
 
     def publish_list(self) -> None:
@@ -163,6 +183,16 @@ class WooCommerceShop(ModelShop):
         self.site.shows("/", b'<!doctype html><link rel="https://api.w.org/" href="/wp-json/">')
         for query, entries in (("catalog_visibility=catalog", products), ("type=variation", variations)):
             self.site.shows(f"{LIST}&{query}", json.dumps(entries).encode(), headers={"X-WP-TotalPages": "1"})
+        if self.has_pages:
+            self._publish_simple_products()
+
+    def _publish_simple_products(self) -> None:
+        pages = {}
+        for product in self.products:
+            if product.is_public and not product.has_sizes:
+                price = self.our_viewer.pays(product.variants[0].entered) * self.page_factor
+                pages[f"/product/{product.handle}/"] = (product.name, price, price)
+        self.publish_pages(pages)
 
     def _answer_for_products(self, path: str) -> Answer:
         """Cuts the published list to the IDs in `include`, or to the variations of those in `parent`."""
@@ -180,14 +210,15 @@ class WooCommerceShop(ModelShop):
         return Answer(json.dumps(entries).encode(), whole.status, {"X-WP-TotalPages": "1" if entries else "0"})
 
     def _entry(self, product: Product, variant: Variant) -> dict:
-        cents, regular = (str(int(self.shown(price) * 100)) for price in (variant.entered, variant.regular))
+        viewer = self.list_viewer
+        cents, regular = (str(int(viewer.sees(price) * 100)) for price in (variant.entered, variant.regular))
         return {
             "id": variant.id,
             "type": "simple",
             "name": product.name,
             "permalink": self.permalink(product, variant),
             "prices": {"price": cents, "regular_price": regular, "currency_code": "USD", "currency_minor_unit": 2},
-            "price_html": self.price_html(variant, self.visitor),
+            "price_html": self.price_html(variant, viewer),
             "attributes": self.listed_attributes,
             "is_purchasable": True,
             "is_in_stock": product.stock_of(variant) > 0,

@@ -13,7 +13,8 @@ from typing import Any
 
 from PIL import Image, ImageDraw
 
-TIME_PARAMETER = re.compile(r"&_=[0-9]+$")
+TIME_PARAMETER = re.compile(r"[?&]_=[0-9]+$")
+COUNTRY_PARAMETER = re.compile(r"[?&]country=[A-Z]{2}$")
 
 
 @dataclass
@@ -28,7 +29,8 @@ class Shop:
     """Answers by path, or else with `otherwise`, which gives a 404. `requests` has each request's path and headers.
 
     The answers in `first` are sent once each, before the usual one of their path. Like WordPress, it ignores the time
-    that we add to an address. `in_front` gets each request first, as a cache or a firewall does, and may call `answer`.
+    that we add to an address. It ignores a country too, unless that has an answer of its own. `in_front` gets each
+    request first, as a cache or a firewall does, and may call `answer`.
     """
 
     def __init__(self) -> None:
@@ -61,6 +63,8 @@ class Shop:
 
     def answer(self, requested: str) -> Answer:
         path = TIME_PARAMETER.sub("", requested)
+        if path not in self.answers:
+            path = COUNTRY_PARAMETER.sub("", path)
         if first := self.first.get(path):
             return first.pop(0)
         return self.answers.get(path) or self.otherwise(path)

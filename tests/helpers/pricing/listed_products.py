@@ -33,8 +33,8 @@ def money(amount):
     return None if amount is None else Decimal(amount)
 
 
-def pair(as_entered=None, shown=None, *, assumed=False, discounted=None):
-    return PricePair(money(as_entered), money(shown), assumed, money(discounted))
+def pair(as_entered=None, shown=None, *, discounted=None):
+    return PricePair(money(as_entered), money(shown), money(discounted))
 
 
 def sent(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, **fields):
@@ -99,7 +99,7 @@ def follow(merchant, kind=PriceSource.Kind.WOOCOMMERCE, **columns):
 
 def entered(price, title=MONTROSE, *, shown=None, discounted=None, **fields):
     """Returns the price of a WooCommerce product as a webhook or an export has it."""
-    return product(shown or price, title, pair=pair(price, shown, discounted=discounted), **fields)
+    return product(price, title, pair=pair(price, shown, discounted=discounted), **fields)
 
 
 def listed(price, title=MONTROSE, *, discounted=None, **fields):

@@ -19,36 +19,28 @@ HEAD = "SKU;Wine;Vintage;Price"
 MONTHELIE, SANCERRE = "Domaine Orvane Monthelie", "Domaine Orvane Sancerre"
 
 
-def send_webhook(system, day, number, title, year, price):
+def send_webhook(day, number, title, year, price):
     time = at(day).isoformat()
-    if system == "shopify":
-        variant = shops.shopify_variant(number, str(price), str(year), updated_at=time)
-        product = shops.shopify_product(variant, title=title, vendor="", updated_at=time)
-        headers = {"X-Shopify-Webhook-Id": str(day), "X-Shopify-Triggered-At": time}
-    else:
-        facts = [{"name": "Vintage", "options": [str(year)], "variation": False}]
-        product = shops.woo_product(
-            id=number, name=title, price=str(price), attributes=facts, date_modified_gmt=time[:19]
-        )
-        headers = {"X-WC-Webhook-Delivery-ID": str(day)}
-    assert shops.send(system, product, headers, merchant="mch_a").status_code == 202
+    variant = shops.shopify_variant(number, str(price), str(year), updated_at=time)
+    product = shops.shopify_product(variant, title=title, vendor="", updated_at=time)
+    headers = {"X-Shopify-Webhook-Id": str(day), "X-Shopify-Triggered-At": time}
+    assert shops.send("shopify", product, headers, merchant="mch_a").status_code == 202
     return Listing.objects.filter(price=price).latest("occurred_at").wine_id
 
 
-@pytest.fixture(params=["file", "file without IDs", "shopify", "woocommerce"])
+@pytest.fixture(params=["file", "file without IDs", "shopify"])
 def sell(request):
     """Lets a shop send its only product, and returns the wine."""
     way, days = request.param, count()
     merchant = Merchant.objects.create(pk="mch_a", name="Shop a", currency="USD", default_size_ml=750)
-    for kind in ("shopify", "woocommerce"):
-        credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=shops.SECRET, kind=kind)
+    credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=shops.SECRET, kind="shopify")
 
     def send_product(title, year, price, number=1):
         if way == "file":
             return send("a", f"{number};{title};{year};{price}", head=HEAD, day=next(days))[price]
         if way == "file without IDs":
             return send("a", f"{title};{year};{price}", head="Wine;Vintage;Price", day=next(days))[price]
-        return send_webhook(way, next(days), number, title, year, price)
+        return send_webhook(next(days), number, title, year, price)
 
     return send_product
 

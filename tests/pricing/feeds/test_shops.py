@@ -9,7 +9,7 @@ from django.test import Client
 from django.utils import timezone
 
 from pricing.feeds import credentials
-from pricing.models import AnyOffer, FeedAnswer, Listing, VariableProduct
+from pricing.models import AnyOffer, FeedAnswer, Listing
 from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import nothing_written, refusal, unreadable
@@ -49,32 +49,11 @@ def kept():
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_a_signed_product_is_recorded(system):
-    response = send(system, PRODUCT[system], {})
-    assert response.status_code == 202, response.content
-    answer = response.json()
-    [message] = published()
-    assert answer["event_ids"] == [message["event_id"]]
-    assert answer["results"][0]["applied"] is True
-    assert prices() == {"wn_4417": "189.00"}
-    assert AnyOffer.objects.get().occurred_at.replace(microsecond=0) == NOW
-    assert message["attributes"]["listing"] == answer["results"][0]["listing"]
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
 def test_the_same_webhook_again_is_a_duplicate(system):
     answers = [send(system, PRODUCT[system], {}).json() for _ in range(3)]
     assert [answer["duplicate"] for answer in answers] == [False, True, True]
     assert answers[0]["event_ids"] == answers[2]["event_ids"]
-    assert len(published()) == FeedAnswer.objects.count() == 1
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_another_delivery_of_the_same_price_makes_no_event(system):
-    send(system, PRODUCT[system], {})
-    answer = send(system, PRODUCT[system], {DELIVERY[system]: "another"}).json()
-    assert (answer["duplicate"], answer["results"][0]["reason"]) == (False, "unchanged")
-    assert len(published()) == 1
+    assert (len(published()), FeedAnswer.objects.count()) == (int(system == "shopify"), 1)
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
@@ -145,25 +124,6 @@ def test_the_envelope_is_checked_as_everywhere(system, settings):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_prices_without_the_merchants_currency_are_kept_and_not_taken_for_dollars(merchant, system):
-    type(merchant).objects.update(currency="")
-    answer = send(system, PRODUCT[system], {}).json()
-    assert answer["results"][0]["reason"] == "no currency"
-    assert (Listing.objects.get().currency, Listing.objects.get().price) == ("", 189)
-    assert published() == []
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_the_prices_of_a_shop_in_another_currency_are_converted(merchant, system):
-    type(merchant).objects.update(currency="EUR")
-    load_rates("2026-03-13", USD="1.10")
-    result = send(system, PRODUCT[system], {}).json()["results"][0]
-    offer = AnyOffer.objects.get()
-    assert (str(offer.price_usd), str(offer.native_price), offer.native_currency) == ("207.90", "189.00", "EUR")
-    assert published()[0]["attributes"]["listing"] == result["listing"]
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("none", [None, "", "0", "0.00", 0])
 def test_an_empty_or_zero_price_means_no_price(system, none):
     product = {"shopify": shopify_product(shopify_variant(price=none)), "woocommerce": woo_product(price=none)}[system]
@@ -181,63 +141,26 @@ def test_an_invalid_price_is_unreadable(system, bad):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.parametrize(
-    ("net", "cents"), [("16.528926", "16.53"), ("12.345", "12.35"), (12.3449, "12.34"), ("0.004", None)]
-)
-def test_a_net_price_is_rounded_to_the_cent(system, net, cents):
-    product = {"shopify": shopify_product(shopify_variant(price=net)), "woocommerce": woo_product(price=net)}[system]
-    assert send(system, product, {}).status_code == 202
-    assert prices() == ({"wn_4417": cents} if cents else {})
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
 def test_names_with_html_entities_match(system):
     cast.wine("4418", name="Château d'Yquem & Fils", producer="Château d'Yquem", vintage=2015)
     name = "Ch&acirc;teau d&#8217;Yquem &amp; Fils 2015 75cl"
     product = {"shopify": shopify_product(title=name), "woocommerce": woo_product(name=name)}[system]
     send(system, product, {})
-    assert prices() == {"wn_4418": "189.00"}
+    assert Listing.objects.get().wine_id == "wn_4418"
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("broken", ["A cut emoji \ud83c", "NUL \x00"])
-def test_a_broken_character_in_a_text_does_not_cost_the_price(system, broken):
+def test_a_broken_character_in_a_text_does_not_cost_the_product(system, broken):
     field = {"shopify": "body_html", "woocommerce": "description"}[system]
     send(system, {**PRODUCT[system], field: broken}, {})
-    assert prices() == {"wn_4417": "189.00"}
+    assert Listing.objects.get().wine_id == "wn_4417"
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("bad", [{"id": None}, {"id": "7"}, {"id": -7}, {"id": 1.5}, {"id": 10**30}])
 def test_a_product_without_its_number_is_unreadable(system, bad):
     assert unreadable(send(system, {**PRODUCT[system], **bad}, {})) == ("invalid_product", "id")
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_a_late_webhook_does_not_overwrite_newer_state(system):
-    later = {
-        "shopify": (
-            shopify_product(shopify_variant(price="154.00")),
-            {"X-Shopify-Triggered-At": "2026-03-14T10:00:00Z"},
-        ),
-        "woocommerce": (woo_product(price="154.00", date_modified_gmt="2026-03-14T10:00:00"), {}),
-    }[system]
-    send(system, *later)
-    answer = send(system, PRODUCT[system], {DELIVERY[system]: "late"}).json()
-    assert answer["results"][0]["reason"] == "stale"
-    assert prices() == {"wn_4417": "154.00"}
-    assert Listing.objects.get().price == 154
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_an_uncertain_match_leaves_the_listing_unmatched(system):
-    product = {
-        "shopify": shopify_product(title="Ch. Montrose 2016 Case"),
-        "woocommerce": woo_product(name="Ch. Montrose 2016 Case"),
-    }[system]
-    assert send(system, product, {}).json()["results"][0]["reason"] == "unmatched"
-    assert published() == []
-    assert Listing.objects.get().price == 189
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
@@ -257,6 +180,70 @@ def test_a_shops_secret_is_its_text_and_not_too_short(merchant):
 
 
 # --- Shopify ----------------------------------------------------------------------------------------------------
+
+
+def test_a_signed_product_is_recorded():
+    response = send("shopify", shopify_product(), {})
+    assert response.status_code == 202, response.content
+    answer = response.json()
+    [message] = published()
+    assert answer["event_ids"] == [message["event_id"]]
+    assert answer["results"][0]["applied"] is True
+    assert prices() == {"wn_4417": "189.00"}
+    assert AnyOffer.objects.get().occurred_at.replace(microsecond=0) == NOW
+    assert message["attributes"]["listing"] == answer["results"][0]["listing"]
+
+
+def test_another_delivery_of_the_same_price_makes_no_event():
+    send("shopify", shopify_product(), {})
+    answer = send("shopify", shopify_product(), {DELIVERY["shopify"]: "another"}).json()
+    assert (answer["duplicate"], answer["results"][0]["reason"]) == (False, "unchanged")
+    assert len(published()) == 1
+
+
+def test_prices_without_the_merchants_currency_are_kept_and_not_taken_for_dollars(merchant):
+    type(merchant).objects.update(currency="")
+    answer = send("shopify", shopify_product(), {}).json()
+    assert answer["results"][0]["reason"] == "no currency"
+    assert (Listing.objects.get().currency, Listing.objects.get().price) == ("", 189)
+    assert published() == []
+
+
+def test_the_prices_of_a_shop_in_another_currency_are_converted(merchant):
+    type(merchant).objects.update(currency="EUR")
+    load_rates("2026-03-13", USD="1.10")
+    result = send("shopify", shopify_product(), {}).json()["results"][0]
+    offer = AnyOffer.objects.get()
+    assert (str(offer.price_usd), str(offer.native_price), offer.native_currency) == ("207.90", "189.00", "EUR")
+    assert published()[0]["attributes"]["listing"] == result["listing"]
+
+
+@pytest.mark.parametrize(
+    ("net", "cents"), [("16.528926", "16.53"), ("12.345", "12.35"), (12.3449, "12.34"), ("0.004", None)]
+)
+def test_a_net_price_is_rounded_to_the_cent(net, cents):
+    product = shopify_product(shopify_variant(price=net))
+    assert send("shopify", product, {}).status_code == 202
+    assert prices() == ({"wn_4417": cents} if cents else {})
+
+
+def test_a_late_webhook_does_not_overwrite_newer_state():
+    later = (
+        shopify_product(shopify_variant(price="154.00")),
+        {"X-Shopify-Triggered-At": "2026-03-14T10:00:00Z"},
+    )
+    send("shopify", *later)
+    answer = send("shopify", shopify_product(), {DELIVERY["shopify"]: "late"}).json()
+    assert answer["results"][0]["reason"] == "stale"
+    assert prices() == {"wn_4417": "154.00"}
+    assert Listing.objects.get().price == 154
+
+
+def test_an_uncertain_match_leaves_the_listing_unmatched():
+    product = shopify_product(title="Ch. Montrose 2016 Case")
+    assert send("shopify", product, {}).json()["results"][0]["reason"] == "unmatched"
+    assert published() == []
+    assert Listing.objects.get().price == 189
 
 
 def test_each_variant_is_a_listing_of_its_own():
@@ -428,11 +415,6 @@ def test_another_form_is_no_ping(body):
     )
 
 
-def test_a_sale_price_is_the_price():
-    woo(woo_product(price="150.00", regular_price="210.00", sale_price="150.00"))
-    assert prices() == {"wn_4417": "150.00"}
-
-
 @pytest.mark.parametrize("type_", ["variable", "grouped", "external"])
 def test_a_variable_products_price_is_that_of_none_of_its_variations(type_):
     woo(woo_product(type=type_, price="20.00", variations=[795, 796]))
@@ -442,6 +424,7 @@ def test_a_variable_products_price_is_that_of_none_of_its_variations(type_):
 
 def test_a_product_that_becomes_variable_has_no_price_any_more():
     woo()
+    Listing.objects.update(price=189)
     woo(woo_product(type="variable", variations=[795], date_modified_gmt="2026-03-14T10:00:00"))
     assert kept() == {"woocommerce/794": ("wn_4417", None)}
 
@@ -459,64 +442,6 @@ def test_a_variation_is_named_by_its_options():
     }
 
 
-def send_product(minute, **product):
-    """Send a product as it is at that minute. Returns the offers that stand."""
-    number = {DELIVERY["woocommerce"]: f"{minute}-{product['id']}"}
-    topic = {"X-WC-Webhook-Topic": product.pop("topic")} if "topic" in product else {}
-    when = {"date_modified_gmt": f"2026-03-14T09:{minute}:00"}
-    document = {"id": product["id"]} if topic else woo_product(**when | product)
-    assert "unreadable" not in woo(document, **number, **topic).json()
-    current = AnyOffer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
-    return {offer.wine_id: str(offer.price_usd) for offer in current}
-
-
-def variation(id_, size, **fields):
-    name = f"Ch. Montrose 2016 {size}"
-    return {"id": id_, "type": "variation", "parent_id": 794, "name": name, "price": f"{id_}.00", **fields}
-
-
-SHOP = {"id": 794, "type": "variable", "price": "795.00", "variations": [795, 796]}
-
-
-@pytest.fixture
-def variations(wine):
-    cast.wine("4418", size_ml=1500)
-    send_product("10", **variation(795, "75cl"))
-    both = send_product("10", **variation(796, "Magnum"))
-    assert both == {"wn_4417": "795.00", "wn_4418": "796.00"}
-    return both
-
-
-@pytest.mark.slow
-def test_variations_follow_their_products_status(variations):
-    assert send_product("10", **SHOP) == variations
-    assert send_product("11", **SHOP | {"status": "draft"}) == {}
-    # Published variations of a draft, which nobody can buy: what they ask counts later.
-    assert send_product("12", **variation(795, "75cl", price="700.00")) == {}
-    assert send_product("13", **SHOP | {"status": "draft"}) == {}
-    assert send_product("14", **SHOP) == {"wn_4417": "700.00", "wn_4418": "796.00"}
-
-
-def test_variations_of_a_deleted_product_are_gone_until_it_is_restored(variations):
-    assert send_product("10", **SHOP) == variations
-    assert send_product("11", **SHOP | {"topic": "product.deleted"}) == {}
-    later = timezone.now() + timedelta(seconds=1)
-    assert send_product("12", **SHOP, date_modified_gmt=f"{later:%Y-%m-%dT%H:%M:%S}") == variations
-
-
-@pytest.mark.slow
-def test_a_variation_that_its_product_no_longer_lists_is_gone(variations):
-    assert send_product("11", **SHOP | {"variations": [796]}) == {"wn_4418": "796.00"}
-    assert send_product("12", **variation(795, "75cl")) == variations  # made anew; its product's webhook comes later
-    assert send_product("13", **SHOP | {"type": "simple", "name": "Gift card", "variations": []}) == {}
-
-
-def test_variations_that_were_known_before_their_product_follow_it_too(variations):
-    VariableProduct.objects.all().delete()
-    assert send_product("11", **SHOP | {"status": "private"}) == {}
-    assert send_product("12", **SHOP) == variations
-
-
 @pytest.mark.parametrize("status", ["draft", "private", "pending", "trash"])
 def test_a_product_that_is_not_published_has_no_price(status):
     assert woo(woo_product(status=status)).json()["results"][0]["reason"] == "no price"
@@ -526,6 +451,7 @@ def test_a_product_that_is_not_published_has_no_price(status):
 def test_a_deleted_product_is_gone_and_no_other():
     woo()
     woo(woo_product(id=7940))
+    Listing.objects.update(price=189)
     answer = woo({"id": 794}, **{"X-WC-Webhook-Topic": "product.deleted"}).json()
     assert answer["results"] == [{"listing": "woocommerce/794", "applied": False, "reason": "gone"}]
     assert {id_: price for id_, (_, price) in kept().items()} == {"woocommerce/794": None, "woocommerce/7940": 189}

@@ -22,7 +22,7 @@ def shop(merchant):
 
 def heard(merchant, *times):
     for time in times:
-        arrivals.record_arrival(merchant=merchant, system="woocommerce", now=time)
+        arrivals.record_arrival(merchant=merchant, system="shopify", now=time)
 
 
 def alarms(now):

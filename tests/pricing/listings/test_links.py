@@ -92,5 +92,5 @@ def test_shop_systems_send_the_links_of_their_products(system, product, merchant
     merchant.save()
     credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=SECRET, kind=system)
     assert send(system, product, {}).status_code in (200, 202)
-    offer = AnyOffer.objects.get()
-    assert (offer.url, offer.image_url) == ("https://shop.example/products/montrose", IMAGE)
+    linked = AnyOffer.objects.get() if system == "shopify" else Listing.objects.get()
+    assert (linked.url, linked.image_url) == ("https://shop.example/products/montrose", IMAGE)

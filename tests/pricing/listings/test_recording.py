@@ -3,7 +3,6 @@
 import pytest
 
 from jobs.testing import published
-from pricing.events import PRICE_CHANGED
 from pricing.listings import services
 from pricing.listings.results import KeptReason
 from pricing.models import Arrival, Listing, Wine
@@ -169,13 +168,6 @@ def test_a_listing_that_a_merge_has_left_with_its_wine_keeps_its_price(merchant,
     Wine.objects.filter(pk=wine.pk).update(retired_at=NOW, merged_into=cast.wine("other"))
     [result] = record(merchant, sent(25, minutes=1))
     assert result.kept is KeptReason.RETIRED
-
-
-@pytest.mark.parametrize(("is_restated", "old_price"), [(False, 30), (True, None)])
-def test_a_restated_price_is_announced_without_an_old_one(merchant, wine, is_restated, old_price):
-    record(merchant, sent(30))
-    record(merchant, sent(25, minutes=1, is_restated=is_restated))
-    assert published(PRICE_CHANGED)[-1].body["old_price_usd"] == old_price
 
 
 @pytest.mark.parametrize(

@@ -155,7 +155,7 @@ def test_no_listing_takes_over_the_offer_of_a_retired_wine(merchant, wine):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("in_stock", "kept"), [case("a price", True, KeptReason.TAX_UNCLEAR), case("none", False, KeptReason.OUT_OF_STOCK)]
+    ("in_stock", "kept"), [case("a price", True, KeptReason.ASKING_SHOP), case("none", False, KeptReason.OUT_OF_STOCK)]
 )
 def test_a_lapsed_offer_waits_for_the_answer_about_its_product_whatever_another_says(merchant, wine, in_stock, kept):
     record(merchant, product(25), product(30, id_=SECOND))

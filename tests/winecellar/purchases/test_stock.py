@@ -17,7 +17,7 @@ from pricing.price_rules import PriceObservation
 from tests.helpers import cast
 from tests.helpers.catalogues import importing
 from tests.helpers.feeds.client import Feed, observation
-from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant, woo_product
+from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant
 from tests.helpers.purchases.cast import buy, buyer, check_books, state_of, stock, work
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases import selectors
@@ -79,9 +79,6 @@ FORMATS = {
     "JSON": lambda seller: by_json(seller, quantity=7),
     "JSON, as text": lambda seller: by_json(seller, quantity="7"),
     "Shopify": lambda seller: by_shop(seller, "shopify", shopify_product(shopify_variant(**VARIANT))),
-    "WooCommerce": lambda seller: by_shop(
-        seller, "woocommerce", woo_product(manage_stock=True, stock_quantity=7, stock_status="instock")
-    ),
     "a price list": lambda seller: by_file(seller, f"{CSV},stock\n{MONTROSE},7\n"),
     "a price list with two columns": lambda seller: by_file(
         seller, f"{CSV},availability,quantity\n{MONTROSE},in stock,7\n"

@@ -55,9 +55,8 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
         raise FeedError(422, "invalid_product", "Two variants have the same ID.", field="variants")
     remaining = _all_variants(product, prefix) - source_ids if for_sale else frozenset()
     handle = "" if remaining else webhook_fields.link(product.get("handle"))
-    return ShopUpdate(
-        prices, removed=prefix, occurred_at=occurred_at, remaining=remaining, handle=handle, is_public=for_sale
-    )
+    url = f"/products/{webhook_fields.link(product.get('handle'))}"
+    return ShopUpdate(prices, prefix, occurred_at, remaining=remaining, handle=handle, is_public=for_sale, url=url)
 
 
 def _is_published(product: dict[str, Any], now: datetime) -> bool:

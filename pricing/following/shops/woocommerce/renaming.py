@@ -1,19 +1,14 @@
-"""Gives variations their product's new name, and tells which of their prices are still true. Pure.
+"""Gives variations their product's new name. Pure.
 
-WooCommerce renames variations with their product, and sends only the product's webhook. Those of variations that have
-got a new price as well may come later.
+WooCommerce renames variations with their product, and sends only the product's webhook.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from decimal import Decimal
 
 from pricing.following.shops.webhook_fields import ProductTexts
-from pricing.names.listed import ListingDetails, PricePair, read_listing
-
-UNNAMED = "AUTO-DRAFT"  # the name of a new product until it is first saved
+from pricing.names.listed import ListingDetails, read_listing
 
 
 def rename(own: ProductTexts, name: str, *, old_name: str) -> ProductTexts:
@@ -40,21 +35,3 @@ def guess_details(stored: ListingDetails, name: str) -> ListingDetails:
     if old.name.startswith(new.name):  # the rest may be its options
         return stored
     return replace(stored, title=new.title, name=new.name)
-
-
-def find_confirmed(prices: Mapping[str, PricePair], price_range: Sequence[Decimal]) -> set[str]:
-    """Returns the variations whose prices the range of their product confirms: the cheapest and the dearest.
-
-    If several share an end of the range, any of them may have left it, unless the range is a single price.
-    """
-    if not (prices and price_range):
-        return set()
-    amounts = {system_id: pair.shown or pair.entered or 0 for system_id, pair in prices.items()}
-    ends = [(min(amounts.values()), price_range[0]), (max(amounts.values()), price_range[-1])]
-
-    confirmed: set[str] = set()
-    for stored, displayed in ends:
-        at_end = [system_id for system_id, amount in amounts.items() if amount == stored]
-        if len(at_end) == 1 or len(price_range) == 1:
-            confirmed.update(each for each in at_end if displayed in (prices[each].entered, prices[each].shown))
-    return confirmed

@@ -1,13 +1,11 @@
-"""A plugin's discount is read from `price_html`, in a list and in a webhook."""
+"""A plugin's discount is read from the `price_html` of a list."""
 
 import json
-from decimal import ROUND_HALF_UP, Decimal
-from random import Random
+from decimal import Decimal
 
 import pytest
 
 from pricing.following.shops.woocommerce.discounts import find_listed_discount
-from pricing.following.shops.woocommerce.terms import read_displayed_price
 from tests.helpers.catalogues.reading import whole
 from tests.helpers.catalogues.woocommerce import woo
 
@@ -156,56 +154,3 @@ def test_a_discount_gets_the_vat_and_the_minimum_quantity_of_the_own_price():
     case = listed(rule("£40.00", "34.00"), add_to_cart={"minimum": 6})
     assert (taxed.price, taxed.own_price, taxed.tax) == ("40.80", "48.00", "included")
     assert (case.price, case.own_price) == ("204.00", "240.00")
-
-
-@pytest.mark.parametrize(
-    ("regular", "price_html", "own", "discounted"),
-    [
-        pytest.param(40, rule("£40.00", "32.00"), "40", "32", id="20% off is not 25% VAT"),
-        pytest.param(40, rule("£40.00", "12.00"), "40", "12", id="more than any VAT"),
-        pytest.param(40, rule("£48.00", "43.20"), "48", "43.20", id="10% off a net price is not 8% VAT"),
-        pytest.param(40, rule("£39.66", "31.73"), "39.66", "31.73", id="from abroad"),
-        pytest.param(40, BOTH_PRICES, "48", "40.80", id="with both prices"),
-        pytest.param(50, rule(after_struck("60.00", "48.00"), "43.20"), "48", "43.20", id="on top of a sale"),
-        pytest.param(50, rule("£40.00", "32.00"), "40", "32", id="with only the sale price struck"),
-        pytest.param(50, sale("60.00", "43.20"), "48", "43.20", id="with only the regular price struck"),
-        pytest.param(40, "<del>£40.00</del> Wholesale Price: <ins>£32.00</ins>", "40", None, id="for a role"),
-        pytest.param(50, sale("50.00", "40.00"), "40", None, id="WooCommerce's own sale"),
-        pytest.param(48, sale("48.00", "40.00"), "40", None, id="one by the rate of VAT"),
-        pytest.param(42, sale("50.40", "48.00"), "48", None, id="one in a net shop"),
-        pytest.param(50, sale("49.58", "39.67"), "39.67", None, id="one from abroad"),
-        pytest.param(40, "<del>RRP £48.00</del> £40.00", "40", None, id="a recommended price"),
-        pytest.param(40, "<del>RRP £49.99</del> £48.00", "48", None, id="one beside a net price"),
-    ],
-)
-def test_a_webhook_tells_the_shops_own_price_from_a_discount(regular, price_html, own, discounted):
-    displayed = read_displayed_price(Decimal(40), Decimal(regular), "GBP", price_html)
-    assert (displayed.own, displayed.discounted) == (Decimal(own), discounted and Decimal(discounted))
-
-
-@pytest.mark.parametrize(
-    ("entered", "regular", "price_html", "own"),
-    [
-        pytest.param(330, 413, "<del>£500</del> <ins>£399</ins>", "399", id="a sale without decimals"),
-        pytest.param(40, 40, "£32.00 – £40.00", "40", id="a range"),
-        pytest.param(40, 40, "£40.00 - £36.00 each by the dozen", "40", id="a lower price after a dash"),
-        pytest.param(40, 40, "£40.00 – £50.00 RRP", "40", id="a higher one"),
-    ],
-)
-def test_rounding_and_dashes_change_no_price_of_a_webhook(entered, regular, price_html, own):
-    displayed = read_displayed_price(Decimal(entered), Decimal(regular), "GBP", price_html)
-    assert (displayed.own, displayed.discounted) == (Decimal(own), None)
-
-
-@pytest.mark.parametrize(("tax_factor", "step"), [("1", "1"), ("1.21", "1"), ("1.25", "1"), ("1.081", "0.05")])
-def test_the_own_sale_of_a_shop_that_rounds_is_no_discount(tax_factor, step):
-    def display(entered):
-        steps = entered * Decimal(tax_factor) / Decimal(step)
-        return steps.quantize(1, ROUND_HALF_UP) * Decimal(step)
-
-    random = Random(1)
-    for _ in range(40):
-        regular = Decimal(random.randint(150, 900)) / 10
-        entered = regular - Decimal(random.randint(10, 50)) / 10
-        displayed = read_displayed_price(entered, regular, "GBP", sale(display(regular), display(entered)))
-        assert (displayed.own, displayed.discounted) == (display(entered), None), (regular, entered)

@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 from django.core import mail
 
-from pricing.models import AnyOffer, CatalogueSettings, Listing, ListWait, Wine
+from pricing.models import Listing, ListWait, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import OWN_PRICES, Viewer, WooCommerceShop
@@ -98,30 +98,6 @@ def test_a_discount_that_cron_does_not_see_outlasts_a_purchase_and_a_cut(site):
     assert emailed(shop) == ["40.80", "34.00"]
 
 
-@gross_and_net
-@pytest.mark.parametrize(("displayed", "price"), [(20, Decimal("38.40")), (0, None)])
-def test_in_an_outage_a_discount_lasts_while_webhooks_display_it(site, entered, tax_factor, displayed, price):
-    shop = followed(site, wine := simple(11, 1, entered), tax_factor=tax_factor)
-    shop.discount = 20
-    shop.report_product(wine)
-    shop.settle()
-    with shop.failing_list(403):
-        shop.report_product(wine)
-        shop.discount = displayed
-        shop.report_product(wine)
-        for _ in range(3):
-            shop.pass_minutes(16)
-        assert shop.offers().get(BOTTLE) == price
-    shop.pass_minutes(10)
-    assert shop.offers() == shop.best_prices()
-
-
-def test_a_net_shops_price_has_its_vat_once_a_webhook_has_displayed_it(site):
-    shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
-    reprice(shop, wine, 35)
-    assert (emailed(shop), AnyOffer.objects.get().tax) == (["42.00"], "included")
-
-
 def test_a_cached_list_with_a_new_discount_does_not_bring_back_a_sold_out_wine(site):
     shop = followed(site, wine := simple(11, 1, 48))
     shop.discount = 20
@@ -183,30 +159,6 @@ def test_a_variation_does_not_return_with_another_countrys_vat(site):
     assert restock(shop) == (None, 60)
 
 
-@gross_and_net
-def test_a_shop_that_we_do_not_follow_keeps_its_own_price_and_its_vat(site, entered, tax_factor):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, entered)], tax_factor=tax_factor)
-    shop.account = Viewer(shop.tax_factor, 20)
-    shop.report_product(wine)
-    assert shop.offers() == {BOTTLE: 48}
-    assert not AnyOffer.objects.filter(tax="excluded").exists()
-
-
-@pytest.mark.parametrize(("discount", "price"), [(20, 32), (0, 40)])
-def test_the_next_list_corrects_a_discount_that_is_stored_as_a_price_without_vat(site, discount, price):
-    shop = WooCommerceShop(site, [simple(11, 1, 40), simple(12, 2, 30), simple(13, 3, 30)])
-    CatalogueSettings.objects.create(merchant=shop.merchant, smallest_share=1)
-    shop.follow()
-    Listing.objects.filter(price=40).update(price=32, entered_price=40, shown_price=32, price_digest=None)
-    Listing.objects.filter(system_id="woocommerce/13").update(entered_price=36)
-    AnyOffer.objects.filter(price_usd=40).update(price_usd=32, tax="excluded")
-    shop.products.pop()  # its stored prices outlast it
-    shop.discount = discount
-    shop.check()
-    assert shop.offers()[BOTTLE] == price
-    assert not AnyOffer.objects.filter(tax="excluded").exists()
-
-
 def test_a_discount_ends_although_the_shops_own_price_has_taken_its_amount(site):
     shop = followed(site, wine := simple(11, 1, 48))
     shop.discount = 20
@@ -225,6 +177,6 @@ def test_in_an_outage_a_net_shops_first_change_waits_for_the_shops_answer(site, 
         reprice(shop, wine, entered)
         for minutes in (0, 16, 16):
             shop.pass_minutes(minutes)
-            assert shop.offers() == ({} if price > 48 else {BOTTLE: 48})
+            assert shop.offers() == {}
     shop.pass_minutes(10)
     assert shop.offers() == {BOTTLE: price}

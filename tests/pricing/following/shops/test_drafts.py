@@ -23,9 +23,7 @@ def listed_cuvees():
     return {bottle_of(wine).cuvee for wine in Wine.objects.filter(IN_CATALOGUE)}
 
 
-@pytest.mark.parametrize(
-    ("system", "is_followed"), [(WooCommerceShop, True), (WooCommerceShop, False), (ShopifyShop, False)]
-)
+@pytest.mark.parametrize(("system", "is_followed"), [(WooCommerceShop, True), (ShopifyShop, False)])
 def test_a_duplicate_adds_no_wine_and_arrives_when_it_is_published(site, client, system, is_followed):
     shop = system(site, [original := with_sizes(20, 1, 30, 64)])
     if is_followed:
@@ -126,7 +124,8 @@ def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
     shop.report_product(drafts["sold out"])
     drafts["renamed"].status, drafts["renamed"].cuvee = "publish", 20
     shop.report_product(drafts["renamed"])
-    shop.report_product(once_offered := simple(31, 21, 30))
+    shop.products.append(once_offered := simple(31, 21, 30))
+    shop.send_export()
     once_offered.status = "draft"
     shop.report_product(once_offered)
 
@@ -153,4 +152,5 @@ def test_a_draft_whose_wine_was_retired_is_offered_when_it_is_published(site, ha
     shop.report_variant(draft, draft.variants[0])
     draft.status = "publish"
     shop.report_product(draft)
+    shop.follow()
     assert (shop.offers(), listed_cuvees()) == (shop.best_prices(), {1})

@@ -126,8 +126,9 @@ def test_a_check_that_pauses_after_each_request_repeats_none(site, shop, monkeyp
     monkeypatch.setattr(downloader, "TURN", timedelta(0))
 
     assert check_source(shop.source.pk) is not None
-    assert check_source(shop.source.pk) is None
+    assert any(check_source(shop.source.pk) is None for _ in range(4))
     assert list_requests(site) == expected
+    assert len(set(site.paths)) == len(site.paths) - is_refused
 
 
 def test_a_page_keeps_its_etag_although_its_address_changes(site, shop):

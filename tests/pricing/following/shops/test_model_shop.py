@@ -32,20 +32,16 @@ WITHOUT_GAP = ("make_simple", "remove_variation")  # actions in which a wine tha
 
 
 class SetUp(NamedTuple):
-    """`tax_factor` leads from entered to shown prices. Without the list, we cannot know of rules or foreign VAT."""
+    """`tax_factor` leads from entered to shown prices."""
 
     system: type = WooCommerceShop
     tax_factor: str = "1"
     geolocates: bool = False
-    is_followed: bool = True
     has_plugin: bool = False
     has_admin_abroad: bool = False
     has_own_prices: bool = False  # for accounts, and for visitors, whose discount cron does not see
     ignores_include: bool = False
-
-    @property
-    def has_true_webhooks(self):
-        return not (self.has_plugin or self.has_admin_abroad or self.has_own_prices)
+    our_vat: int = 20  # with another, the shop locates its visitors, and our server is abroad
 
 
 SET_UPS = {
@@ -54,21 +50,17 @@ SET_UPS = {
     "net, plugin, abroad": SetUp(tax_factor="1.2", has_plugin=True, has_admin_abroad=True),
     "net, own prices": SetUp(tax_factor="1.2", has_own_prices=True),
     "net, own prices, whole list": SetUp(tax_factor="1.2", has_own_prices=True, ignores_include=True),
-    "net, not followed": SetUp(tax_factor="1.19", is_followed=False),
-    "net, plugin, not followed": SetUp(tax_factor="1.2", has_plugin=True, is_followed=False),
     "gross": SetUp(),
     "gross, abroad": SetUp(has_admin_abroad=True),
     "gross, plugin, abroad": SetUp(has_plugin=True, has_admin_abroad=True),
+    "gross, server abroad": SetUp(our_vat=0),
     "gross, own prices": SetUp(has_own_prices=True),
     "gross, plugin, whole list": SetUp(has_plugin=True, ignores_include=True),
-    "gross, not followed": SetUp(is_followed=False),
-    "gross, plugin, not followed": SetUp(has_plugin=True, is_followed=False),
     "shopify": SetUp(ShopifyShop),
 }
 SET_UPS_IN_CI = (
     "geolocating",
     "net, own prices, whole list",
-    "net, plugin, not followed",
     "gross, own prices",
     "gross, plugin, abroad",
     "shopify",
@@ -80,7 +72,7 @@ class RandomMerchant:
 
     def __init__(self, shop, seed, set_up):
         self.shop, self.random = shop, random.Random(seed)
-        self.set_up, self.is_followed = set_up, set_up.is_followed
+        self.set_up = set_up
         self.is_unreported = False
         self.earlier_discounts = set()  # since we last read the list for certain
         self.passing_prices = set()  # true only in the middle of the last action
@@ -97,14 +89,13 @@ class RandomMerchant:
         actions = [self.buy, self.buy, self.toggle_sale, self.toggle_sale, self.reprice, self.toggle_stock]
         actions += [self.toggle_stock, self.toggle_draft, self.replace, self.export, self.export]
         actions += [self.rename, self.rename_and_reprice, self.duplicate, self.bin_and_restore]
-        if self.is_followed:
-            actions += [self.check]
-        if self.is_followed and self.shop.system == "woocommerce":
+        actions += [self.check]
+        if self.shop.system == "woocommerce":
             actions += [self.toggle_password, self.change_unreported, self.change_copy, self.change_copy]
             actions += [self.remove_variation, self.make_simple] if product.has_sizes else []
-        if self.set_up.has_true_webhooks and self.is_followed and self.shop.system == "woocommerce":
+        if self.shop.system == "woocommerce":
             actions += [self.reprice_while_paused, self.add_before_pause, self.reprice_around_pause]
-        if self.is_followed and self.set_up.has_plugin:
+        if self.set_up.has_plugin:
             actions += [self.change_rule, self.change_rule, self.change_rule_unseen, self.check]
         if self.set_up.has_own_prices:
             actions += [self.change_visitors_prices, self.buy]
@@ -115,7 +106,7 @@ class RandomMerchant:
         silent = (self.export, self.check, self.change_unreported, self.change_copy, self.change_visitors_prices)
         with_own_way = (self.reprice_while_paused, self.add_before_pause, self.reprice_around_pause)
         has_webhooks = action not in (*silent, *with_own_way, self.change_rule, self.change_rule_unseen)
-        if has_webhooks and self.is_followed and not self.shop.source.stopped_at:
+        if has_webhooks and not self.shop.source.stopped_at:
             ways += [
                 self.promptly,
                 self.late,
@@ -129,13 +120,13 @@ class RandomMerchant:
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
-        if self.set_up.ignores_include or way == self.with_failure:
-            self._await_false_rise()
+        if way in (self.with_failure, self.in_outage):
+            self._await_hidden_offers()
         return f"{action.__name__} {variant.id} {way.__name__} {account}"
 
-    def _await_false_rise(self):
-        """Cron's price looks like a rise. If our request then fails, that hides the offer for 15 minutes."""
-        if self.set_up.has_own_prices and self.shop.visitors_factor != 1 and not self.is_unreported:
+    def _await_hidden_offers(self):
+        """A failure hides the product. If its webhook had another amount, its old price may seem cached for a while."""
+        if not self.is_unreported and self.shop.offers() != self.shop.best_prices():
             assert self.shop.offers().items() <= self.shop.best_prices().items()
             self.shop.pass_minutes(15)
 
@@ -145,8 +136,7 @@ class RandomMerchant:
         shop.account = None
         if self.set_up.has_admin_abroad and self.random.random() < 0.5:
             shop.sign_in_abroad(self.random.choice(FOREIGN_VAT))
-        may_be_customer = self.is_followed or action in (self.buy, self.toggle_stock, self.toggle_sale, self.reprice)
-        if self.set_up.has_plugin and may_be_customer and self.random.random() < 0.4:
+        if self.set_up.has_plugin and self.random.random() < 0.4:
             own_discount = self.random.choice((0, *DISCOUNTS))  # the plugin does not run on all pages of the admin
             shop.account = Viewer(shop.webhook_viewer.tax_factor, own_discount)
         if self.set_up.has_own_prices and self.random.random() < 0.6:
@@ -230,10 +220,7 @@ class RandomMerchant:
             self.reprice(product, variant)
 
     def add_before_pause(self, product, _):
-        """Adds a simple product, whose VAT only the webhook from before the pause displays.
-
-        A new variation's displayed VAT is not kept, so its price would be published as entered, as the manual says.
-        """
+        """Adds a simple product, whose VAT only the webhook from before the pause displays."""
 
         def add():
             self.shop.report_creation(self._add_vintage_with_vat(product))
@@ -401,18 +388,14 @@ def open_shop(site, set_up, seed):
         products.append(with_sizes(30, 4, 24, 50, shared_stock=2))
         shop = WooCommerceShop(site, products, tax_factor=set_up.tax_factor)
         shop.ignores_include = set_up.ignores_include
+        shop.locates_visitors, shop.our_vat = set_up.our_vat != 20, set_up.our_vat
         shop.add_long_cache()
     else:
         shop = ShopifyShop(site, products)
-    if set_up.is_followed:
-        shop.follow()
-    else:
-        for product in products:
-            shop.report_creation(product)
-        shop.settle()
+    shop.follow()
     if set_up.has_own_prices:
         raise_all_prices(shop)
-    if set_up.is_followed and set_up.system is WooCommerceShop:  # these have sent no webhook, whatever the others have
+    if set_up.system is WooCommerceShop:  # these have sent no webhook, whatever the others have
         shop.products += [with_sizes(40, 5, 28, 60), with_sizes(50, 6, 33, 70)]
         shop.check()
     assert shop.offers() == shop.best_prices()
@@ -481,9 +464,8 @@ def run_shop(site, set_up, seed):
         assert not find_missed(shop.offers().keys() - seen, sent), steps
         seen.update(shop.offers())
         emails += len(emailed_prices())
-    if merchant.is_followed:
-        shop.pass_minutes(15)
-        merchant.check()
+    shop.pass_minutes(15)
+    merchant.check()
     assert shop.offers() == shop.best_prices(), steps
     system_ids = list(Listing.objects.exclude(price=None).values_list("system_id", flat=True))
     assert len(set(system_ids) - {""}) == len(system_ids), steps

@@ -10,7 +10,7 @@ from django.db.models import F
 
 from jobs.testing import published
 from pricing.catalogues import report
-from pricing.events import CHECK_PRODUCTS, PRICE_CHANGED
+from pricing.events import CHECK_PRODUCTS
 from pricing.models import AnyOffer, CatalogueSettings, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv, taken
@@ -49,6 +49,8 @@ def test_no_copy_from_an_export_takes_over_but_another_product_of_the_wine_does(
     wine.variants[0].sale = Decimal(35)
     shop = system(site, [wine, other])
     shop.send_export()
+    if system is WooCommerceShop:
+        shop.follow()
     put_on_sale(shop, wine, None)
     watch(shop, "38")
     [result] = sell_out(shop, wine)["results"]
@@ -67,7 +69,7 @@ def test_a_report_names_a_joined_listing_by_the_id_of_the_export(site, system):
 
 
 def test_no_row_of_another_price_list_takes_over_from_a_webhook(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 45)])
+    shop = ShopifyShop(site, [wine := simple(11, 1, 45)])
     taken(shop.merchant, csv(f"A1,{wine.name},75cl,2019,35,USD"))
     shop.report_product(wine)
     sell_out(shop, wine)
@@ -75,14 +77,14 @@ def test_no_row_of_another_price_list_takes_over_from_a_webhook(site):
 
 
 def test_a_purchase_of_the_dearer_product_leaves_the_cheaper_one_on_offer(site):
-    shop = WooCommerceShop(site, [simple(11, 1, 30), simple(12, 1, 40)])
+    shop = ShopifyShop(site, [simple(11, 1, 30), simple(12, 1, 40)])
     for product in shop.products:
         shop.report_product(product)
     assert shop.offers() == {BOTTLE: 30}
 
 
 def test_a_product_that_was_deleted_without_a_webhook_stops_setting_the_price(site):
-    shop = WooCommerceShop(site, [simple(11, 1, 30), simple(13, 2, 20)])
+    shop = ShopifyShop(site, [simple(11, 1, 30), simple(13, 2, 20)])
     shop.report_product(shop.products[0])
     shop.products[0] = again = simple(12, 1, 45)
     shop.send_export()
@@ -91,7 +93,7 @@ def test_a_product_that_was_deleted_without_a_webhook_stops_setting_the_price(si
 
 
 def test_a_product_of_which_we_have_not_heard_for_a_week_does_not_set_the_price(site):
-    shop = WooCommerceShop(site, [old := simple(11, 1, 30), new := simple(12, 1, 45)])
+    shop = ShopifyShop(site, [old := simple(11, 1, 30), new := simple(12, 1, 45)])
     shop.report_product(old)
     Listing.objects.update(occurred_at=F("occurred_at") - timedelta(days=8))
     shop.report_product(new)
@@ -99,7 +101,7 @@ def test_a_product_of_which_we_have_not_heard_for_a_week_does_not_set_the_price(
 
 
 def test_a_held_price_of_one_product_does_not_replace_that_of_another(site):
-    shop = WooCommerceShop(site, [mistyped := simple(11, 1, 40), wine := simple(12, 1, 40)])
+    shop = ShopifyShop(site, [mistyped := simple(11, 1, 40), wine := simple(12, 1, 40)])
     shop.report_product(mistyped)
     assert put_on_sale(shop, mistyped, 3)["results"][0]["reason"] == "held"
     put_on_sale(shop, wine, 35)
@@ -140,21 +142,6 @@ def test_a_shopify_product_with_the_handle_and_sku_of_a_deleted_one_is_one_listi
     assert list(Listing.objects.values_list("source_id", "system_id")) == [("sku-11", "shopify/77/111")]
 
 
-def test_a_net_export_keeps_the_prices_of_webhooks_and_tells_the_merchant(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 25), simple(12, 2, 10)], tax_factor="1.2")
-    shop.report_product(wine)
-    watch(shop, "28")
-    answer = report.as_json(shop.send_export())
-    assert (shop.offers(), subjects(shop)) == ({BOTTLE: 30}, [])
-    assert [row["listing"] for row in answer["rejections"]] == ["12"]
-    assert any("ask us to follow your shop" in note for note in answer["notes"])
-
-    wine.variants[0].sale = Decimal(20)
-    shop.send_export()
-    [subject] = subjects(shop)
-    assert "$24.00" in subject
-
-
 def test_a_webhook_without_vat_makes_us_ask_once_and_a_real_drop_arrives(site):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 25), other := simple(12, 2, 10)], tax_factor="1.2")
     shop.follow()
@@ -193,49 +180,12 @@ def run_and_disconnect(function, *arguments):
         connection.close()
 
 
-def test_a_webhook_without_price_html_gives_its_price_as_it_is_unless_we_follow_the_shop(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)], tax_factor="1.2")
-    bare = {"price": "20", "price_html": None}
-    shop.send("product.updated", shop.document(wine, wine.variants[0]) | bare)
-    assert shop.offers() == {BOTTLE: 20}
-
-    shop.follow()
-    shop.send("product.updated", shop.document(wine, wine.variants[0]) | bare)
-    shop.settle()
-    assert shop.offers() == {BOTTLE: 36}
-
-
-def test_one_product_with_a_surcharge_stops_no_webhook_of_another(site):
-    shop = WooCommerceShop(site, [odd := simple(12, 2, 10), wine := simple(11, 1, 30)])
-    shop.send("product.updated", shop.document(odd, odd.variants[0]) | {"price_html": "$11.00"})
-    put_on_sale(shop, wine, 22)
-    assert shop.offers()[BOTTLE] == 22
-
-
-def test_a_price_that_is_only_shown_without_vat_is_no_drop(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)], tax_factor=1 / Decimal("1.2"), suffix="ex VAT")
-    shop.send_export()
-    watch(shop, None, kind="any")
-    shop.report_product(wine)
-    assert (shop.offers(), subjects(shop)) == ({BOTTLE: 25}, [])
-    assert published(PRICE_CHANGED)[-1].body["old_price_usd"] is None
-    put_on_sale(shop, wine, 24)
-    [subject] = subjects(shop)
-    assert "$20.00" in subject
-
-
-def test_an_export_keeps_the_terms_that_the_shop_shows_beside_its_prices(site):
+def test_webhooks_and_exports_keep_the_terms_that_the_shop_shows_beside_its_prices(site):
     shop = WooCommerceShop(site, [with_sizes(20, 1, 30, 60)], suffix="in bond")
+    shop.follow()
     shop.report_creation(shop.products[0])
     shop.send_export()
     assert list(AnyOffer.objects.values_list("terms", "withdrawn_at")) == [("in_bond", None)] * 2
-
-
-def test_prices_with_vat_say_so_although_the_merchant_enters_them_without(site):
-    shop = WooCommerceShop(site, [simple(11, 1, 25)], tax_factor="1.2")
-    Merchant.objects.update(tax="excluded")
-    shop.report_product(shop.products[0])
-    assert AnyOffer.objects.values_list("price_usd", "tax").get() == (30, "included")
 
 
 def test_a_shop_that_has_sent_exports_can_be_followed_and_stays_so_after_the_next(site):
@@ -257,12 +207,6 @@ def test_a_variation_that_the_list_lacks_waits_for_its_product(site, hidden):
     shop.report_product(club)
     shop.settle()
     assert shop.offers()[BOTTLE] == 18
-
-
-def test_a_variation_of_a_draft_is_no_offer_in_a_shop_that_we_do_not_follow(site):
-    shop = WooCommerceShop(site, [draft := with_sizes(20, 1, 15, 30, status="draft")])
-    shop.report_variant(draft, draft.variants[0])
-    assert shop.offers() == {}
 
 
 def test_a_price_that_was_held_without_vat_is_not_released_as_it_is(site):
@@ -295,22 +239,17 @@ def test_a_variation_of_a_scheduled_product_stays_once_the_list_has_it(site):
 def test_variations_end_and_return_with_their_shared_stock_unless_they_have_their_own(site):
     shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 24, 50, shared_stock=1)])
     wine.variants[1].stock = 3
+    shop.follow()
     shop.report_creation(wine)
+    shop.settle()
     wine.shared_stock = 0
     shop.report_product(wine)
     assert shop.offers() == {MAGNUM: 50}
     put_on_sale(shop, wine, 22)
     wine.shared_stock = 5
     shop.report_product(wine)
+    shop.settle()
     assert shop.offers() == {BOTTLE: 22, MAGNUM: 50}
-
-
-def test_the_list_ends_a_product_that_only_a_webhook_has_brought(site):
-    shop = WooCommerceShop(site, [simple(11, 2, 25)])
-    shop.report_product(simple(12, 1, 10))
-    assert BOTTLE in shop.offers()
-    shop.follow()
-    assert BOTTLE not in shop.offers()
 
 
 @pytest.mark.parametrize(("link", "merchants"), [("http://{}/wine", 1), ("http://shop.example/{}/wine", 2)])

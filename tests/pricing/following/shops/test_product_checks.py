@@ -270,7 +270,7 @@ def test_a_shop_that_saves_its_products_all_day_keeps_a_part_of_its_budget_for_t
         shop.report_product(wine)
         shop.pass_minutes(59)
     assert 12 < len(site.requests) <= 21
-    assert shop.offers()[BOTTLE] > 50
+    assert shop.offers()[BOTTLE] > (45 if ignores_include else 50)  # a whole list also takes its pages
 
 
 def test_a_check_that_was_lost_is_queued_again(site):
@@ -306,7 +306,7 @@ def test_an_export_changes_no_price_and_no_wine(site):
     reprice(shop, cut, 28)
     shop.pass_minutes(15)
     before = shop.offers()
-    with shop.failing_list():
+    with shop.cached_list():
         cut.variants[0].regular, renamed.year = Decimal(20), 2020
-        assert shop.send_export().rejected == 2
+        assert shop.send_export().kept == 3
     assert shop.offers() == before

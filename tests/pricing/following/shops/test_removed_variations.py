@@ -138,3 +138,21 @@ def test_a_discarded_preview_leaves_neither_variations_nor_its_merchant(site):
     assert VariableProduct.objects.filter(merchant=source.merchant).exists()
     services.discard(source=source)
     assert (list(Merchant.objects.all()), VariableProduct.objects.count()) == ([shop.merchant], 0)
+
+
+@pytest.mark.parametrize("way", ["draft", "private", "bin"])
+def test_variations_end_at_once_with_their_product_and_return_with_the_shops_answer(site, way):
+    shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 30, 64)])
+    shop.follow()
+    if way == "bin":
+        shop.send("product.deleted", {"id": wine.id})
+    else:
+        wine.status = way
+        shop.report_product(wine)
+    assert shop.offers() == {}
+
+    wine.status = "publish"
+    shop.report_product(wine)
+    assert shop.offers() == {}
+    shop.settle()
+    assert shop.offers() == shop.best_prices()

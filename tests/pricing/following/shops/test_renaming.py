@@ -9,13 +9,12 @@ from jobs.testing import published
 from pricing.events import OFFER_WITHDRAWN
 from pricing.following.product_pages.variants.attributes import Attribute
 from pricing.following.shops.webhook_fields import ProductTexts
-from pricing.following.shops.woocommerce.renaming import find_confirmed, rename
-from pricing.following.shops.woocommerce.terms import read_price_range
+from pricing.following.shops.woocommerce.renaming import rename
 from pricing.listings import state
 from pricing.listings.typos import differ_by_typo
 from pricing.models import AnyOffer, Listing, Merchant
-from pricing.names.listed import PricePair, read_listing
-from tests.helpers.model_shops.products import ShopWine, with_sizes, with_three_sizes
+from pricing.names.listed import read_listing
+from tests.helpers.model_shops.products import simple, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
 MAGNUM = [Attribute("Size", ("Magnum",))]
@@ -34,27 +33,6 @@ MAGNUM = [Attribute("Size", ("Magnum",))]
 )
 def test_a_variation_gets_the_name_and_keeps_its_size(title, options, old_name, expected):
     assert rename(ProductTexts(title, options=options), "Volnay 2016", old_name=old_name).title == expected
-
-
-@pytest.mark.parametrize(
-    ("price_html", "expected"),
-    [
-        ("£12.00 &ndash; £48.00", {"half", "magnum"}),
-        ("10,00 € &ndash; 40,00 € <small>zzgl. 20 % MwSt.</small>", {"half", "magnum"}),
-        ("£10.00 &ndash; £40.00 <small>ex VAT (£12.00 inc VAT)</small>", {"half", "magnum"}),
-        ("£24.00 &ndash; £48.00", {"magnum"}),
-        ("<del>£12.00</del> <ins>£9.00</ins>", set()),
-        ("", set()),
-    ],
-)
-def test_a_range_confirms_the_prices_at_its_ends(price_html, expected):
-    prices = {"bottle": PricePair(20, 24), "half": PricePair(10, 12), "magnum": PricePair(40, 48)}
-    assert find_confirmed(prices, read_price_range(price_html)) == expected
-
-
-@pytest.mark.parametrize(("price_range", "expected"), [([20], {"red", "white"}), ([20, 25], set())])
-def test_only_a_single_price_confirms_variations_that_cost_the_same(price_range, expected):
-    assert find_confirmed({"red": PricePair(20), "white": PricePair(20)}, price_range) == expected
 
 
 @pytest.mark.parametrize(
@@ -101,24 +79,14 @@ class TestInAShop:
         shop.report_product(wine)
         assert shop.offers() == shop.best_prices()
 
-    def test_it_gets_its_price_from_a_webhook_that_its_products_has_overtaken(self, site):
-        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)])
-        shop.report_creation(wine)
-        wine.year, wine.variants[0].regular = 2020, Decimal(25)
-        earlier = shop.document(wine, wine.variants[0])
-        shop.report_product(wine)
-        assert shop.offers() == {ShopWine(1, 1500, 2020): 46}
-        shop.document = lambda *_: earlier
-        shop.report_variant(wine, wine.variants[0])
-        assert shop.offers() == shop.best_prices()
-
     def test_a_new_product_is_offered_under_its_published_name(self, site):
-        shop = WooCommerceShop(
-            site, [wine := with_three_sizes(20, 1, 12, 20, 46, status="draft", draft_name="AUTO-DRAFT")]
-        )
+        shop = WooCommerceShop(site, [simple(11, 2, 30)])
+        shop.follow()
+        shop.products.append(wine := with_three_sizes(20, 1, 12, 20, 46, status="draft", draft_name="AUTO-DRAFT"))
         shop.report_creation(wine)
         wine.status, wine.draft_name = "publish", ""
         shop.report_product(wine)
+        shop.settle()
         assert shop.offers() == shop.best_prices()
 
     def test_a_reworded_name_ends_no_offer(self, site):
@@ -132,10 +100,13 @@ class TestInAShop:
 
     def test_a_vintage_that_only_the_product_states_completes_every_size(self, site):
         shop = WooCommerceShop(site, [wine := with_three_sizes(20, 1, 12, 20, 46, draft_name="Domaine Essai Cuvée 1")])
+        shop.listed_attributes = [{"name": "Vintage", "terms": [{"name": "2019"}]}]
+        shop.follow()
         shop.report_creation(wine)
         vintage = {"name": "Vintage", "options": ["2019"]}
         product = {"id": 20, "type": "variable", "price_html": "From $12.00", "attributes": [vintage]}
         shop.send("product.updated", shop.document(wine, wine.variants[0]) | product | {"variations": [21, 22, 23]})
+        shop.settle()
         assert shop.offers() == shop.best_prices()
 
     def test_a_doubted_variation_that_lacks_the_vintage_of_the_list_keeps_its_offer(self, site):
@@ -155,11 +126,11 @@ class TestInAShop:
         shop.report_product(wine)
         assert sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True)) == prices
 
-    def test_a_middle_size_takes_no_old_price_into_the_next_vintage(self, site):
+    def test_no_size_takes_its_old_price_into_the_next_vintage(self, site):
         shop = WooCommerceShop(site, [wine := with_three_sizes(20, 1, 12, 20, 46)])
-        shop.report_creation(wine)
+        shop.follow()
         wine.year, wine.variants[0].regular = 2020, Decimal(25)
         shop.report_product(wine)
-        assert shop.offers() == {ShopWine(1, 375, 2020): 12, ShopWine(1, 1500, 2020): 46}
-        shop.report_variant(wine, wine.variants[0])
+        assert shop.offers() == {}
+        shop.settle()
         assert shop.offers() == shop.best_prices()

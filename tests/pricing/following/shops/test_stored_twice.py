@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from unittest.mock import patch
 
 import pytest
 from django.core import mail
@@ -10,6 +11,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.corrections import services as corrections
+from pricing.listings.waits import shown_prices
 from pricing.models import Listing, PriceHistory, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple
@@ -25,6 +27,12 @@ def forget_products():
     Listing.objects.update(system_id="", handle="", entered_price=None, shown_price=None)
 
 
+def record_as_0_8_did(shop, product):
+    """It published the price of each webhook."""
+    with patch.object(shown_prices, "doubt_all", lambda prices, _: shown_prices.SettledPrices(list(prices), [])):
+        shop.report_product(product)
+
+
 @pytest.fixture(params=[WooCommerceShop, ShopifyShop])
 def shop(request, site):
     """Has exported a wine on sale at $35, and has since sent its webhook with $45."""
@@ -33,7 +41,7 @@ def shop(request, site):
     shop.send_export()
     forget_products()
     wine.variants[0].sale = None
-    shop.report_product(wine)
+    record_as_0_8_did(shop, wine)
     shop.settle()
     forget_products()
     assert Listing.objects.count() == 3
@@ -56,7 +64,7 @@ def test_the_copies_become_one_listing_that_both_ways_find(shop):
     )
     assert list(PriceHistory.objects.values_list("pk", flat=True)) == history
 
-    shop.report_product(shop.products[1])
+    record_as_0_8_did(shop, shop.products[1])
     shop.report_deletion(shop.products[0])
     shop.settle()
     assert (Listing.objects.count(), shop.offers(), mail.outbox) == (2, {ShopWine(2, 750): 20}, [])
@@ -78,5 +86,5 @@ def test_the_wine_that_an_operator_has_chosen_stays(shop):
     corrections.move_listings(listing_ids=[exported.pk], wine_id=exported.wine_id, to_id=chosen.pk, now=timezone.now())
     convert(shop)
     assert shop.offers() == {ShopWine(9, 750): 45, ShopWine(2, 750): 20}
-    shop.report_product(shop.products[0])
+    record_as_0_8_did(shop, shop.products[0])
     assert Listing.objects.values_list("pk", "wine", "matched_by").get(price=45) == (exported.pk, chosen.pk, "person")

@@ -115,8 +115,7 @@ def test_a_webhook_counts_if_it_names_the_shop_or_nobody_or_we_no_longer_follow_
     assert shop.offers() == {BOTTLE: 30}
 
     services.remove(source=shop.source, now=timezone.now())
-    reprice(shop, 10)
-    assert shop.offers() == {BOTTLE: 12}
+    assert reprice(shop, 10)["results"][0]["reason"] == "shop not followed"
 
 
 @with_database

@@ -13,11 +13,12 @@ from pricing.following.shops.sitemap.products import read_listings
 from pricing.following.shops.webhook_fields import describe
 from pricing.following.shops.woocommerce import webhook
 from pricing.following.webhooks.updates import record_update
-from pricing.models import AnyOffer, Listing, Merchant, VariableProduct
+from pricing.models import AnyOffer, Listing, ListWait, Merchant, VariableProduct
 from pricing.names.listed import read_listing
 from tests.helpers.cast import NOW
 from tests.helpers.catalogues.reading import whole
 from tests.helpers.feeds.shops import shopify_product, shopify_variant
+from tests.helpers.pricing import listed_products
 from tests.helpers.sources.following import follow
 from tests.helpers.sources.woocommerce_shop import ID, URL, WooProduct
 
@@ -189,10 +190,17 @@ def on_offer():
     return sorted((each.wine.vintage, each.wine.size_ml, each.terms) for each in offers)
 
 
+def list_waiting():
+    """Returns the bottles whose prices wait for the shop."""
+    waiting = Listing.objects.filter(system_id__in=ListWait.objects.exclude(entered_price=None).values("system_id"))
+    return sorted((each.wine.vintage, each.wine.size_ml, each.terms) for each in waiting)
+
+
 @pytest.fixture
 def send(db):
     """Records a webhook, each a minute after the one before."""
     merchant = Merchant.objects.create(id="mch_woo", name="A shop", currency="USD", adds_wines=True)
+    listed_products.follow(merchant)
     minutes = iter(range(60))
 
     def record(document, **changes):
@@ -204,14 +212,12 @@ def send(db):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("order", [(0, 1, 2), (1, 0, 2), (2, 1, 0)])
-@pytest.mark.parametrize("displayed", [{}, {"price_html": "Sign in to see the price"}])
-def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order, displayed):
+def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order):
     documents = MAGNUMS.as_webhooks()
     for place in order:
-        send(documents[place], manage_stock=True, stock_quantity=4, **displayed)
-    assert on_offer() == [(2021, 1500, ""), (2021, 1500, "case_3")]
-    assert set(Listing.objects.values_list("producer", "quantity")) == {("Keller", 4)}
-    assert send(documents[0]) == []
+        send(documents[place])
+    assert list_waiting() == [(2021, 1500, ""), (2021, 1500, "case_3")]
+    assert set(Listing.objects.values_list("producer", flat=True)) == {"Keller"}
 
 
 @pytest.mark.slow
@@ -221,20 +227,19 @@ def test_variations_follow_changes_of_their_product(send):
     send(bottle)
     for hiding in ({"catalog_visibility": "hidden"}, {"post_password": "for the trade"}):
         send(product, **hiding)
-        assert on_offer() == []
+        assert list_waiting() == []
         send(product)
-        assert on_offer() == [(2021, 1500, "")]
+        assert list_waiting() == [(2021, 1500, "")]
     send(product, attributes=[{"name": "Jahrgang", "options": ["2022"]}])
-    assert on_offer() == [(2022, 750, "")]
-    send(product, attributes=[{"name": "Inhalt", "options": ["0,375 l", "1,5 l"]}])
-    assert on_offer() == []
+    assert Listing.objects.values_list("vintage", "price").get() == (2022, None)
+    assert ListWait.objects.filter(is_urgent=True).exists()
 
 
 def test_a_variation_says_that_its_product_is_hidden(send):
     _, bottle, _ = MAGNUMS.as_webhooks()
     VariableProduct.objects.create(merchant_id="mch_woo", source_id=f"woocommerce/{ID}", variations={})
     send(bottle, name="Keller Riesling 2021", catalog_visibility="hidden")
-    assert on_offer() == []
+    assert list_waiting() == []
     assert Listing.objects.values_list("title", "wine").get() == ("Keller Riesling 2021", None)
 
 

@@ -170,7 +170,7 @@ def test_a_check_whose_worker_dies_continues_with_the_same_page(site, monkeypatc
         check_source(source.pk)
     site.requests.clear()
     assert check(source).preview["products"] == 3
-    assert site.paths == [SHOPIFY_PAGE.format(3), SHOPIFY_PAGE.format(4), "/meta.json"]
+    assert [path for path in site.paths if "/products/" not in path] == [SHOPIFY_PAGE.format(3), SHOPIFY_PAGE.format(4)]
 
 
 @pytest.mark.slow
@@ -313,7 +313,7 @@ def test_the_command_shows_its_progress_while_it_waits(site, monkeypatch):
     site.first[SHOPIFY_PAGE.format(3)] = [refusal()]
     out = StringIO()
     call_command("follow_shop", shopify(site), "--yes", stdout=out)
-    assert "Pages read so far: 3. The site is busy (HTTP 429). Waiting 1 minute …" in out.getvalue()
+    assert "Pages read so far: 4. The site is busy (HTTP 429). Waiting 1 minute …" in out.getvalue()
     assert prices() == ["20.00"] * 3
 
 

@@ -1,19 +1,10 @@
 """A followed shop gets its name from its page, and a WooCommerce shop its currency from its list."""
 
-import json
-from datetime import timedelta
-
 import pytest
-from django.utils import timezone
 
-from pricing.feeds.strict_json import parse_json
-from pricing.following.shops.woocommerce.webhook import adapt
-from pricing.following.sources import services
 from pricing.following.sources.site_name import read_site_name
-from pricing.following.webhooks.updates import record_update
 from pricing.models import Merchant, PriceSource
-from tests.helpers.feeds.shops import woo_product
-from tests.helpers.sources.following import check, follow, quoted
+from tests.helpers.sources.following import check, follow
 
 
 @pytest.mark.parametrize(
@@ -32,19 +23,6 @@ from tests.helpers.sources.following import check, follow, quoted
 )
 def test_a_shop_is_named_as_it_calls_itself(path, head, name):
     assert read_site_name(head, f"https://le-tonneau.example{path}") == name
-
-
-@pytest.mark.slow
-@pytest.mark.django_db(transaction=True)
-def test_the_webhooks_of_a_followed_woocommerce_are_in_the_currency_of_its_list(open_shop):
-    source = follow(open_shop("woocommerce", count=1, currency="EUR"))
-    merchant, now = Merchant.objects.get(), timezone.now() + timedelta(seconds=1)
-    services.pause(source=source, now=now)  # so that a webhook's own price counts
-    headers = {"x-wc-webhook-topic": "product.updated"}
-    product = woo_product(price="189.00", price_html="189,00&nbsp;&euro;")
-    document = parse_json(json.dumps(product).encode())
-    record_update(merchant, adapt(headers, document, currency=merchant.currency, now=now), {}, now)
-    assert "189.00 EUR" in quoted().values()
 
 
 @pytest.mark.expensive

@@ -1,13 +1,12 @@
 """A webhook begins a wait, which remembers the price that waits and the ones that a cached list may still show."""
 
 import pytest
-from django.db import transaction
 
 from jobs.testing import published
 from pricing.events import CHECK_PRODUCTS, CHECK_SOURCE
 from pricing.listings.waits import list_waits
 from pricing.listings.waits.appearances import NOT_ON_SALE
-from pricing.models import Listing, ListWait, PriceSource
+from pricing.models import ListWait, PriceSource
 from tests.helpers.pricing.listed_products import (
     PRODUCT,
     appearance,
@@ -77,7 +76,7 @@ def test_a_price_that_the_shop_did_not_show_when_asked_only_counts_against_a_who
     follow(merchant)
     record(merchant, KNOWN)
     send_webhook(merchant, entered(20))
-    list_waits.finish_request(merchant, [PRODUCT], rows=[listed(30)], listings={}, read_at=at(1))
+    list_waits.finish_request(merchant, [PRODUCT], rows=[listed(30)], listings={}, left_to_list=(), read_at=at(1))
     send_webhook(merchant, entered(18, minutes=2))
     assert (believes(24), believes(24, is_whole_list=False)) == (False, True)
 
@@ -107,39 +106,19 @@ def test_a_price_that_comes_again_from_the_bin_is_answered_by_the_old_one(mercha
     assert believes(30)
 
 
-def test_a_price_that_comes_again_asks_the_shop_again_and_notes_its_discount(merchant, wine):
+def test_a_price_that_comes_again_asks_the_shop_again(merchant, wine):
     follow(merchant)
     send_webhook(merchant, entered(20, shown=24))
     ListWait.objects.update(asked_at=None)
     send_webhook(merchant, entered(20, shown=24, discounted=22, minutes=1))
-    assert ListWait.objects.values_list("began_at", "asked_at", "discounted_price").get() == (at(0), at(1), 22)
-
-
-@pytest.mark.parametrize(
-    ("amount", "expected"), [case("the same price", 20, (24, 22)), case("another price", 18, (None, 16))]
-)
-def test_a_variable_product_changes_what_its_variation_displays_only_with_the_price(merchant, wine, amount, expected):
-    follow(merchant)
-    send_webhook(merchant, entered(20, shown=24, discounted=22))
-    with transaction.atomic():
-        list_waits.begin(
-            merchant,
-            before={PRODUCT: Listing.objects.get()},
-            certain=[],
-            doubted=[entered(amount, discounted=16, minutes=1)],
-            awaited=(),
-            is_restored=False,
-            has_own_price=False,
-            now=at(1),
-        )
-    assert ListWait.objects.values_list("displayed_price", "discounted_price").get() == expected
+    assert ListWait.objects.values_list("began_at", "asked_at").get() == (at(0), at(1))
 
 
 def test_a_late_webhook_makes_us_ask_but_its_price_does_not_wait(merchant, wine):
     follow(merchant, checked_at=at(-90))
     record(merchant, KNOWN)
     send_webhook(merchant, entered(20, shown=24, minutes=-61))
-    assert ListWait.objects.values_list("is_urgent", "entered_price", "displayed_price").get() == (True, None, None)
+    assert ListWait.objects.values_list("is_urgent", "entered_price").get() == (True, None)
     assert count_commands(CHECK_PRODUCTS) == 1
 
 

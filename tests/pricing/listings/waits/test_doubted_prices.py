@@ -1,4 +1,4 @@
-"""An offer stays while a webhook's price waits, and lapses if it may be false and the shop does not answer."""
+"""An offer stays while a webhook's price waits, and lapses if the shop does not answer."""
 
 import pytest
 
@@ -27,24 +27,21 @@ DISCOUNTED = product(24, pair=pair(25, 30, discounted=24), minutes=-1)
 
 @pytest.fixture(autouse=True)
 def _follow_shop(merchant, wine):
-    follow(merchant)
+    follow(merchant, unanswered_since=at(0))
 
 
 @pytest.mark.parametrize(
     ("known", "new", "offer"),
     [
-        case("a cut", KNOWN, entered(20), 30),
+        case("a cut", KNOWN, entered(20), LAPSED),
         case("a rise", KNOWN, entered(26), LAPSED),
-        case("a cut with a new name", KNOWN, entered(20, "Montrose Ch. 2016 75cl"), LAPSED),
-        case("a cut with new words on VAT", KNOWN, entered(20, details={"tax": "excluded"}), LAPSED),
-        case("a new name at the same price", KNOWN, entered(25, "Montrose Ch. 2016 75cl"), 30),
-        case("the discount is still displayed", DISCOUNTED, entered(25, shown=30, discounted=24), 24),
-        case("the discount is not", DISCOUNTED, entered(25, shown=30), LAPSED),
+        case("the same price", KNOWN, entered(25, shown=30), LAPSED),
+        case("the same discount", DISCOUNTED, entered(25, shown=24), LAPSED),
         case("another wine", KNOWN, entered(25, PALMER), SOLD_OUT),
         case("a late webhook for another wine", KNOWN, entered(25, PALMER, minutes=-2), 30),
     ],
 )
-def test_an_unanswered_webhook_ends_only_an_offer_that_may_be_too_cheap_or_another_wines(merchant, known, new, offer):
+def test_an_unanswered_webhook_hides_its_offer_whatever_its_price(merchant, known, new, offer):
     record(merchant, known)
     send_webhook(merchant, new)
     doubted_prices.lapse_unconfirmed(merchant, now=at(1))
@@ -80,6 +77,14 @@ def test_a_late_webhook_does_not_let_an_old_list_look_new(merchant):
     assert Listing.objects.get().price == 30
 
 
+def test_no_offer_lapses_while_the_shop_answers(merchant):
+    PriceSource.objects.update(unanswered_since=None)
+    record(merchant, KNOWN)
+    send_webhook(merchant, entered(26))
+    doubted_prices.lapse_unconfirmed(merchant, now=at(1))
+    assert only_offer() == 30
+
+
 def test_only_the_offers_of_the_given_wines_lapse(merchant):
     record(merchant, KNOWN)
     send_webhook(merchant, entered(26))
@@ -88,18 +93,16 @@ def test_only_the_offers_of_the_given_wines_lapse(merchant):
 
 
 @pytest.mark.parametrize(
-    ("minutes", "paused_at", "offer"),
+    ("minutes", "offer"),
     [
-        case("while a list may lag", 14, None, 28),
-        case("once no list can", 15, None, LAPSED),
-        case("we no longer ask the shop", 1, at(0), LAPSED),
+        case("while a list may lag", 14, 28),
+        case("once no list can", 15, LAPSED),
     ],
 )
-def test_the_offer_of_a_cheaper_product_outlasts_an_unanswered_rise_for_a_while(merchant, minutes, paused_at, offer):
+def test_the_offer_of_a_cheaper_product_outlasts_an_unanswered_rise_for_a_while(merchant, minutes, offer):
     cheaper = product(28, id_="woocommerce/2", minutes=-1, offer_details={"url": "https://shop.example/2"})
     record(merchant, KNOWN, cheaper)
     send_webhook(merchant, entered(26))
-    PriceSource.objects.update(paused_at=paused_at)
     doubted_prices.lapse_unconfirmed(merchant, now=at(minutes))
     assert only_offer() == offer
 

@@ -43,7 +43,7 @@ def make_file(merchant, minutes=1, settings=SHOPS_LIST):
 )
 def test_we_keep_asking_for_a_product_until_its_answer_counts(merchant, rows, listings, expected):
     begin_wait(merchant)
-    list_waits.finish_request(merchant, [PRODUCT], rows=rows, listings=listings, read_at=at(1))
+    list_waits.finish_request(merchant, [PRODUCT], rows=rows, listings=listings, left_to_list=(), read_at=at(1))
     assert describe_wait() == expected
 
 
@@ -58,7 +58,7 @@ def test_we_keep_asking_for_a_product_until_its_answer_counts(merchant, rows, li
 )
 def test_a_webhook_during_a_request_needs_another_request(merchant, asked_at, is_asked_again):
     begin_wait(merchant, asked_at=asked_at)
-    list_waits.finish_request(merchant, [PRODUCT], rows=[listed(35)], listings={}, read_at=at(1))
+    list_waits.finish_request(merchant, [PRODUCT], rows=[listed(35)], listings={}, left_to_list=(), read_at=at(1))
     assert bool(list_waits.list_asked(merchant, limit=1)) is is_asked_again
 
 
@@ -69,7 +69,7 @@ def test_a_webhook_during_a_request_needs_another_request(merchant, asked_at, is
 def test_a_cached_list_does_not_bring_back_a_discount_that_an_answer_has_ended(merchant, answer, is_believed):
     begin_wait(merchant)
     listings = {PRODUCT: stored(24, pair=pair(25, 30, discounted=24))}
-    list_waits.finish_request(merchant, [PRODUCT], rows=[answer], listings=listings, read_at=at(1))
+    list_waits.finish_request(merchant, [PRODUCT], rows=[answer], listings=listings, left_to_list=(), read_at=at(1))
     assert bool(list_waits.drop_lagging_rows(make_file(merchant, 2), [listed(30, discounted=24)])) is is_believed
 
 

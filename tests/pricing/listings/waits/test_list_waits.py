@@ -46,22 +46,21 @@ def test_a_failed_reading_is_repeated_within_minutes(site):
         shop.settle()
         for _ in range(2):
             shop.pass_minutes(3)
-    assert (shop.offers(), shop.source.failures) == ({BOTTLE: 30}, 2)
+    assert (shop.offers(), shop.source.failures) == ({}, 2)
     shop.pass_minutes(5)
     assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
 
 
-def test_a_wait_ends_without_its_price_when_its_shop_is_paused_and_the_next_webhook_counts(site):
-    shop = followed(site, cut := simple(11, 1, 30), raised := simple(12, 2, 40))
-    reprice(shop, cut, 25)
-    reprice(shop, raised, 45)
-    shop.report_product(simple(13, 3, 30))
+def test_the_waits_of_a_shop_outlast_a_pause_and_end_when_it_is_removed(site):
+    shop = followed(site, wine := simple(11, 1, 30))
     services.pause(source=shop.source, now=timezone.now())
+    reprice(shop, wine, 25)
     shop.pass_minutes(0)
-    assert (shop.offers(), ListWait.objects.count()) == ({}, 0)
+    assert count_urgent() == 1
 
-    shop.report_product(simple(13, 3, 30))
-    assert shop.offers() == {ShopWine(3): 30}
+    services.remove(source=shop.source, now=timezone.now())
+    shop.pass_minutes(0)
+    assert not ListWait.objects.exists()
 
 
 @pytest.mark.expensive
@@ -145,11 +144,11 @@ def test_a_doubt_that_is_stored_without_a_wait_is_settled_by_the_next_list(site)
 
 
 def test_a_product_that_was_restored_before_its_deletion_reached_us_stays(site):
-    shop = WooCommerceShop(site, [wine := simple(11, 1, 30)])
-    shop.report_product(wine)
+    shop = followed(site, wine := simple(11, 1, 30))
     with shop.late_webhooks():
         shop.report_deletion(wine)
         shop.report_restoring(wine)
+    shop.settle()
     assert shop.offers() == {BOTTLE: 30}
 
 
@@ -172,7 +171,7 @@ def test_a_waiting_price_does_not_bring_back_what_a_newer_export_has_sold_out(si
         wine.variants[0].stock = 0
         shop.send_export()
         shop.pass_minutes(30)
-        assert shop.offers() == shop.best_prices()
+        assert BOTTLE not in shop.offers()
     shop.pass_minutes(10)
     assert (shop.offers(), ListWait.objects.count()) == (shop.best_prices(), 0)
 
@@ -202,23 +201,9 @@ def test_stray_offers_end_in_chunks(site, settings):
     assert (shop.offers(), transactions) == (shop.best_prices(), 2)
 
 
-@pytest.mark.parametrize("reported", [pytest.param("this wine", marks=pytest.mark.expensive), "another wine"])
-def test_a_list_takes_back_a_false_without_vat_once_a_wine_shows_its_entered_price(site, reported):
-    shop = followed(site, wine := simple(11, 1, "61.20"), other := simple(12, 2, 40))
-    Listing.objects.filter(price="61.20").update(entered_price=71)  # a waiting price, and then a sale in the list
-    AnyOffer.objects.filter(price_usd="61.20").update(tax="excluded")
-    if reported == "another wine":
-        reprice(shop, other, 42)
-    else:
-        shop.report_product(wine)
-    shop.pass_minutes(15)
-    shop.check()
-    assert list(AnyOffer.objects.values_list("tax", flat=True)) == ["", ""]
-
-
 @pytest.mark.parametrize(
     ("options", "stated_in"),
-    [({"tax_factor": 1 / Decimal("1.2")}, None), ({"suffix": "ex VAT"}, None), ({}, Merchant), ({}, CatalogueSettings)],
+    [({"suffix": "ex VAT"}, None), ({}, Merchant), ({}, CatalogueSettings)],
 )
 def test_a_list_leaves_a_true_without_vat(site, options, stated_in):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 30), simple(12, 2, 48)], **options)

@@ -14,7 +14,7 @@ from pricing.following.shops.woocommerce.uncached import FAILURES_BEFORE_DOUBT
 from pricing.following.sources import services
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.listings.waits import early_readings
-from pricing.models import CatalogueSettings, FetchHost, Listing, ListWait, PriceSource
+from pricing.models import CatalogueSettings, FetchHost, Listing, PriceSource
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
@@ -72,7 +72,7 @@ def test_a_failing_shop_is_asked_every_ten_minutes_and_15_times_an_hour_at_most_
     shop.sign_in_with_own_price("club")
     with shop.outage(FAILURES[failure]):
         counts = count_requests(shop, 90, each_minute=lambda: shop.report_product(shop.products[0]))
-        assert (shop.offers()[BOTTLE], mail.outbox) == (40, [])
+        assert (shop.offers(), mail.outbox) == ({ShopWine(2): 50}, [])
         reprice(shop, 35)
     assert max(sum(counts[start : start + 60]) for start in range(10, 31)) <= 15
     assert find_longest_gap(counts) < 10
@@ -167,7 +167,7 @@ def test_a_second_outage_brings_no_second_series_of_requests(shop):
 def test_a_shop_that_asks_for_a_long_pause_gets_it(shop):
     with shop.outage(Answer(status=429, headers={"Retry-After": "1800"})):
         reprice(shop, 35)
-    assert (sum(count_requests(shop, 29)), shop.offers()[BOTTLE]) == (0, 40)
+    assert (sum(count_requests(shop, 29)), shop.offers().get(BOTTLE)) == (0, None)
     count_requests(shop, 6)
     assert shop.offers()[BOTTLE] == 35
 
@@ -182,12 +182,13 @@ def test_a_long_pause_after_failures_lasts_until_a_product_waits(shop):
     assert shop.offers()[BOTTLE] == 35
 
 
-def test_after_three_days_without_a_list_the_waiting_price_is_dropped_and_we_stop_asking(shop, settings):
+def test_after_three_days_without_a_list_we_stop_asking_and_still_publish_no_webhook(shop, settings):
     with shop.outage(FAILURES["502"]):
         reprice(shop, 35)
         PriceSource.objects.update(succeeded_at=F("succeeded_at") - settings.SOURCE_ALARM_AFTER)
         assert sum(count_requests(shop, 10)) == 0
-    assert (shop.offers().get(BOTTLE), ListWait.objects.count()) == (None, 0)
+        shop.report_product(shop.products[1])
+    assert shop.offers() == {}
 
 
 def find_warnings():

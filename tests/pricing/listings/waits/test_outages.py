@@ -68,6 +68,14 @@ def test_a_rise_ends_the_old_offer_at_once_and_the_new_one_is_no_return_to_stock
     assert (shop.offers()[BOTTLE], mail.outbox) == (45, [])
 
 
+def test_a_shop_that_only_refuses_single_products_keeps_its_offers_while_its_list_answers(site):
+    shop = followed(site, wine := simple(11, 1, 40))
+    site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
+    shop.sign_in_with_own_price("club")
+    reprice(shop, wine, 30)
+    assert shop.offers() == shop.best_prices()
+
+
 def test_a_dearer_product_of_the_same_wine_does_not_make_a_rise_a_drop(site):
     shop = followed(site, wine := simple(11, 1, 40))
     shop.products.append(simple(12, 1, 50))
@@ -89,17 +97,17 @@ def test_a_rise_ends_the_old_offer_if_we_must_not_ask_for_a_long_time(site, monk
 
 
 @pytest.mark.parametrize("price", [30, 25])
-def test_a_purchase_or_a_cut_keeps_the_offer(site, price):
+def test_a_purchase_or_a_cut_hides_only_that_offer(site, price):
     shop = followed(site, wine := simple(11, 1, 40), tax_factor="1.2")
     with shop.failing_list(403):
         reprice(shop, wine, price)
-        assert shop.offers()[BOTTLE] == 36
+        assert shop.offers() == {ShopWine(9): 60}
 
 
 def test_a_rise_ends_the_old_offer_at_once_although_our_next_request_is_minutes_away(site):
     shop = followed(site, wine := simple(11, 1, 40))
     with shop.failing_list(403):
-        reprice(shop, wine, 30)
+        shop.report_product(shop.products[1])
         pass_half_an_hour(shop)
         requests = len(site.requests)
         reprice(shop, wine, 35)
@@ -111,7 +119,7 @@ def test_a_raised_product_does_not_take_over_an_offer_at_its_old_price(site):
     shop.products.append(twin := simple(12, 1, 50))
     shop.check()
     with shop.failing_list(403):
-        reprice(shop, wine, 30)
+        shop.report_product(shop.products[1])
         pass_half_an_hour(shop)
         reprice(shop, twin, 55)
         assert shop.offers()[BOTTLE] == 30
@@ -156,30 +164,6 @@ def test_a_new_price_with_new_details_does_not_count_for_the_old_ones(site, chan
         reprice(shop, wine, 30)
         pass_half_an_hour(shop)
     assert (BOTTLE in shop.offers(), mail.outbox) == (False, [])
-
-
-def test_the_price_of_a_minimum_order_does_not_become_that_of_a_bottle(site, monkeypatch):
-    entry = WooCommerceShop._entry
-    monkeypatch.setattr(WooCommerceShop, "_entry", lambda *given: entry(*given) | {"add_to_cart": {"minimum": 6}})
-    shop = followed(site, wine := simple(11, 1, 50))
-    before = shop.offers()
-    PriceSource.objects.update(paused_at=timezone.now())
-    shop.report_product(wine)
-    shop.settle()
-    assert shop.offers() == before
-
-
-@pytest.mark.parametrize(("discount", "expected"), [(20, 32), (0, None)])
-def test_a_variable_products_webhook_neither_ends_nor_renews_the_discount_of_a_variation(site, discount, expected):
-    shop = followed(site, wine := with_sizes(10, 1, 50, 90))
-    shop.discount = 20
-    shop.check()
-    with shop.failing_list(403):
-        shop.discount = discount
-        shop.report_variant(wine, wine.variants[0])
-        shop.report_product(wine)
-        pass_half_an_hour(shop)
-    assert shop.offers().get(BOTTLE) == expected
 
 
 def test_a_discounted_wine_does_not_return_without_its_discount(site):
@@ -287,7 +271,8 @@ def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
                 shop.check()
                 if outage == shop.failing_list and chance.random() < 0.5:
                     pass_half_an_hour(shop)
-                assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
+                if outage == shop.failing_list:  # a cached list answers, so the old offer stays
+                    assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
         if chance.random() < 0.5:
             site.in_front = site.answer
             shop.report_product(chance.choice(twins))
