@@ -128,7 +128,8 @@ def _new_facts(stored: StoredWine) -> dict[str, str]:
     if own.clean_title == wine.name and fold(wine.name) != fold(described.facts.name):
         is_like_title = compare(own.name, described.name) >= Likeness.LIKELY
         has_other_words = not set(words(wine.name)) <= set(words(f"{founder.producer} {founder.title}"))
-        lacks_word = own.name.words < described.name.words  # “Corbin” is no name for “Grand Corbin”
+        # “Corbin Saint-Émilion Grand Cru” is no name for “Grand Corbin”, although it has both words.
+        lacks_word = own.name.words < described.name.words <= own.name.spellings
         if is_like_title or (has_other_words and not lacks_word):
             return {}  # it has the name of its other vintages, or of an earlier title
     return {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
