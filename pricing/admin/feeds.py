@@ -14,11 +14,13 @@ from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse
 from django.template.response import TemplateResponse
 from django.utils import timezone
+from django.utils.decorators import method_decorator
 
 from jobs.admin.base import ReadOnlyAdmin
 from pricing import labels
 from pricing.feeds import credentials, raw_requests
 from pricing.models import FeedKey, IgnoredWebhook, RawBody, SigningSecret
+from security.sent_forms import adds_something, shown_once
 
 
 class CredentialForm(forms.ModelForm):  # type: ignore[type-arg]
@@ -64,6 +66,7 @@ class SigningSecretForm(CredentialForm):
         return cleaned
 
 
+@method_decorator(adds_something, name="add_view")
 class CredentialAdmin(ReadOnlyAdmin):
     list_display: tuple[str, ...] = ("prefix", "merchant", "state", "note", "created_at")
     list_filter = ("merchant",)
@@ -92,7 +95,10 @@ class CredentialAdmin(ReadOnlyAdmin):
             "opts": self.opts,
             "credential": obj,
         }
-        return TemplateResponse(request, "admin/pricing/new_credential.html", context)
+        page = TemplateResponse(request, "admin/pricing/new_credential.html", context)
+        may_see_list = self.has_view_or_change_permission(request)
+        afterwards = f"admin:pricing_{self.opts.model_name}_changelist" if may_see_list else "admin:index"
+        return shown_once(page, afterwards=afterwards)
 
     @admin.display(description="state")
     def state(self, obj: FeedKey | SigningSecret) -> str:

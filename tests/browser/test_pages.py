@@ -136,7 +136,7 @@ def buys(page: Page, site: Site, stock: int) -> int:
     page.get_by_role("link", name="2", exact=True).click()
     page.get_by_role("button", name="Add card").click()
     page.get_by_role("button", name="A card that works").click()
-    page.wait_for_url(f"**/buy/{stock}?quantity=2")
+    page.wait_for_url(f"**/buy/{stock}?quantity=2&form=*")
     page.get_by_label("I am old enough").check()
     page.get_by_role("button", name="Pay ").click()
     page.wait_for_url("**/purchases/*")

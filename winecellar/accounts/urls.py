@@ -7,6 +7,7 @@ from allauth.mfa.totp import views as totp
 from django.urls import path, re_path
 from django.views.decorators.http import require_POST
 
+from security.sent_forms import adds_something
 from winecellar.accounts import link_views, views
 
 urlpatterns = [
@@ -46,7 +47,7 @@ urlpatterns = [
     ),
     path(
         "account/recovery-codes/new",
-        views.redirect_if_unreadable(recovery_codes.generate_recovery_codes),
+        views.redirect_if_unreadable(adds_something(recovery_codes.generate_recovery_codes)),
         name="mfa_generate_recovery_codes",
     ),
     path(

@@ -17,6 +17,7 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from jobs.errors import PermanentError, TransientError
 from security import rate_limits
+from security.sent_forms import adds_something
 from winecellar.purchases import labels, payments, selectors, services
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.emails import SIGNER
@@ -32,6 +33,7 @@ MAX_ID_DIGITS = 18  # always fits a bigint
 @login_required
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
+@adds_something
 def buy(request: HttpRequest, pk: int) -> HttpResponse:
     """Shows the order with its total, and buys. The same form sent twice leads to the same purchase."""
     if request.method != "POST":

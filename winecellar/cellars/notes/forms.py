@@ -62,7 +62,8 @@ class NoteForm(forms.Form):
     ) -> None:
         taken = {"bottle": initial.get("bottle"), "quantity": 1, "how": Consumption.How.DRUNK}
         if data is not None:  # a button that takes one bottle out sends only the date
-            data = taken | dict(data.items())
+            wine = {name: initial[name] for name in asks if name in initial}  # the form for a new note may lack it
+            data = taken | wine | dict(data.items())
         super().__init__(data, initial={"on": today, **taken, **initial})
         self.today = today
         rows = [(bottle.pk, labels.describe_row(bottle)) for bottle in bottles]

@@ -6,6 +6,7 @@ from winecellar.templatetags.cellar import bottle_count
 
 TOO_MANY_NOTES = "Your diary can hold {maximum:,} entries and already has {count:,}."
 NOTE_SAVED = "Your note was saved."
+CORRECT_FIRST_NOTE = "Correct the first one’s rating, note and date"
 NOTE_DELETED = "The note was deleted."
 ONLY_AUTHOR_DELETES = "Only {name} can delete this note."
 CONSUMED = {

@@ -11,6 +11,7 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
+from security.sent_forms import shown_once
 from winecellar.cellars.bottles import labels as cellar_labels
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.household import copies, departures, invitations, labels, members
@@ -76,7 +77,8 @@ def invite(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         messages.error(request, str(error))
         return redirect("household")
     link = settings.SITE_URL + reverse("household-join", args=[key])
-    return _render_household(request, cellar, link=link, is_link_local=is_local(urlsplit(link).hostname or ""))
+    page = _render_household(request, cellar, link=link, is_link_local=is_local(urlsplit(link).hostname or ""))
+    return shown_once(page, afterwards="household")
 
 
 @own_cellar

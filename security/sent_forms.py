@@ -1,0 +1,51 @@
+"""Lets a view say what Back and a reload need to know of its form. `winecellar/web/sent_forms.py` does the rest."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable
+from functools import wraps
+from typing import Any
+
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import redirect
+from django.urls import reverse
+
+FORM_ID = "form"  # in the query of a form's page
+
+View = Callable[..., HttpResponse]
+
+
+def adds_something(view: View) -> View:
+    """Gives each visit to a form's page an address of its own, to which the form must be sent.
+
+    Back fetches the page again, so the address is all that is left of the first visit. Only browsers have Back.
+    """
+
+    @wraps(view)
+    def with_form_id(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
+        is_browser = "text/html" in request.headers.get("Accept", "")
+        if request.method == "GET" and is_browser and FORM_ID not in request.GET:
+            return redirect(make_new_address(request))
+        return view(request, *args, **kwargs)
+
+    return with_form_id
+
+
+def make_new_address(request: HttpRequest) -> str:
+    """Returns the request's address for a form that has not been sent yet."""
+    query = request.GET.copy()
+    query[FORM_ID] = secrets.token_urlsafe(8)
+    return f"{request.path}?{query.urlencode()}"
+
+
+def shown_once(response: HttpResponse, *, afterwards: str) -> HttpResponse:
+    """Marks a page that shows a new secret. A reload leads to the page with the name `afterwards`, and makes none."""
+    response.page_afterwards = reverse(afterwards)  # type: ignore[attr-defined]
+    return response
+
+
+def offer_correction(response: HttpResponse, *, address: str, button: str) -> HttpResponse:
+    """Marks the answer to a form that added something. If it is changed and sent again, it can go to `address`."""
+    response.correction = {"address": address, "button": button}  # type: ignore[attr-defined]
+    return response

@@ -1,0 +1,185 @@
+"""A form that arrives again leads to its first result, or asks."""
+
+import re
+from concurrent.futures import ThreadPoolExecutor
+from threading import Event
+
+import pytest
+from django.db import connection
+from django.test import Client
+
+from alerts.models import Channel
+from pricing.models import FeedKey
+from tests.helpers.cast import merchant, person, with_app
+from tests.helpers.pages.fixtures import PASSWORD
+from tests.helpers.pages.forms import find_form, make_browser, open_form
+from tests.helpers.pages.html import Page
+from winecellar.accounts.models import User
+from winecellar.cellars.models import Bottle, Consumption
+from winecellar.cellars.views import notes
+from winecellar.web import sent_forms
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def browser(db) -> Client:
+    return make_browser(person())
+
+
+def add_bottles(browser: Client) -> Bottle:
+    open_form(browser, "/cellar/add/other", "Add to cellar").send(browser, name="Clos Neuf", quantity="6")
+    return Bottle.objects.get()
+
+
+def drink(browser: Client, **typed):
+    form = open_form(browser, f"/cellar/bottles/{add_bottles(browser).pk}/open", "Save")
+    return form, form.send(browser, **typed)
+
+
+def go_back(browser: Client, form):
+    """Fetches the form's page again, as Back does with a page that may not be stored."""
+    return open_form(browser, form.page, form.button, action=form.action)
+
+
+def list_notes() -> list[str]:
+    return list(Consumption.objects.order_by("pk").values_list("note", flat=True))
+
+
+def test_back_and_save_leads_to_the_first_entry(browser):
+    form, first = drink(browser, note="Lovely")
+    second = go_back(browser, form).send(browser, note="Lovely", follow=True)
+    assert second.redirect_chain[0][0] == first["Location"]
+    assert sent_forms.ALREADY_SENT in second.text
+    assert (list_notes(), Bottle.objects.get().quantity) == (["Lovely"], 5)
+
+
+@pytest.mark.parametrize(
+    ("button", "notes", "left"), [("Correct", ["Lovely"], 5), ("Send as a second", ["Lovley", "Lovely"], 4)]
+)
+def test_back_and_a_change_asks_and_keeps_the_change(browser, button, notes, left):
+    form, _ = drink(browser, note="Lovley")
+    question = go_back(browser, form).send(browser, note="Lovely")
+    assert Page(question.text).faults == []
+    assert list_notes() == ["Lovley"]
+    answer = find_form(question, button)
+    answer.send(browser)
+    answer.send(browser)
+    assert (list_notes(), Bottle.objects.get().quantity) == (notes, left)
+
+
+def test_a_note_without_a_bottle_can_be_corrected_too(browser):
+    form = open_form(browser, f"/cellar/wines/bottle/{add_bottles(browser).pk}/note", "Save")
+    form.send(browser, note="Lovley")
+    find_form(go_back(browser, form).send(browser, note="Lovely"), "Correct").send(browser)
+    assert list(Consumption.objects.values_list("name", "note")) == [("Clos Neuf", "Lovely")]
+
+
+def test_a_new_visit_drinks_another_bottle_without_a_question(browser):
+    drink(browser)
+    open_form(browser, f"/cellar/bottles/{Bottle.objects.get().pk}/open", "Save").send(browser)
+    assert Bottle.objects.get().quantity == 4
+
+
+def test_a_form_with_an_error_does_not_count_as_sent(browser):
+    form, refused = drink(browser, quantity="7")
+    assert refused.status_code == 200
+    form.send(browser, quantity="2")
+    assert Bottle.objects.get().quantity == 4
+
+
+def test_another_person_at_the_same_address_sends_a_form_of_their_own(browser):
+    form, bob = open_form(browser, "/cellar/add/other", "Add to cellar"), make_browser(person("bob"))
+    form.send(browser, name="Clos Neuf")
+    go_back(bob, form).send(bob, name="Clos Neuf")
+    assert Bottle.objects.count() == 2
+
+
+def test_back_and_move_moves_no_more_bottles(browser):
+    form = open_form(browser, f"/cellar/bottles/{add_bottles(browser).pk}/edit", "Move bottles")
+    form.send(browser, quantity="2", location="Garage")
+    go_back(browser, form).send(browser, quantity="2", location="Garage")
+    assert sorted(Bottle.objects.values_list("location", "quantity")) == [("", 4), ("Garage", 2)]
+
+
+def test_a_changed_edit_is_saved_without_a_question(browser):
+    form = open_form(browser, "/account/notifications", "Save", action="/reader")
+    form.send(browser, time_zone="Europe/Berlin")
+    form.send(browser, time_zone="Europe/Paris")
+    assert person().time_zone == "Europe/Paris"
+
+
+@pytest.mark.django_db(transaction=True)
+def test_a_double_click_waits_for_the_first_request(monkeypatch):
+    browser, second_is_waiting = make_browser(person()), Event()
+    form = open_form(browser, f"/cellar/bottles/{add_bottles(browser).pk}/open", "Save")
+    consume = notes.consume_bottles
+
+    def consume_late(**arguments):
+        assert second_is_waiting.wait(30)
+        return consume(**arguments)
+
+    def click(_):
+        tab = make_browser()
+        tab.cookies = browser.cookies
+        try:
+            return form.send(tab)["Location"]
+        finally:
+            connection.close()
+
+    monkeypatch.setattr(notes, "consume_bottles", consume_late)
+    monkeypatch.setattr(sent_forms, "sleep", lambda _: second_is_waiting.set())
+    with ThreadPoolExecutor() as threads:
+        first, second = threads.map(click, range(2))
+    assert (first, Bottle.objects.get().quantity) == (second, 5)
+
+
+def test_a_browser_that_has_dropped_the_answer_to_signing_in_is_signed_in_by_the_second_click(alice):
+    browser, same_browser = make_browser(), make_browser()
+    form = open_form(browser, "/sign-in", "Sign in")
+    same_browser.cookies.load({name: cookie.value for name, cookie in browser.cookies.items()})
+    for client in (browser, same_browser):
+        form.send(client, login=alice.email, password=PASSWORD)
+    assert same_browser.get("/account").status_code == 200
+
+
+@pytest.mark.parametrize("action", ["/cellar/settings/link", "/account/notifications/feed"])
+def test_a_link_that_was_copied_survives_a_reload_and_another_tab_and_is_replaced_once(browser, action):
+    def copy_link(response) -> str:
+        return re.search(r"<code>http://[^/]+(.+)</code>", response.text)[1]
+
+    add_bottles(browser)
+    create, other_tab = (open_form(browser, "/account/notifications", "Create link", action=action) for _ in range(2))
+    link = copy_link(create.send(browser))
+    assert sent_forms.ALREADY_SHOWN in create.send(browser, follow=True).text
+    assert "You already have" in other_tab.send(browser, follow=True).text
+    assert Client().get(link).status_code == 200
+
+    replace = open_form(browser, "/account/notifications", "Replace link", action=action)
+    new_link = copy_link(replace.send(browser))
+    replace.send(browser)
+    assert [Client().get(one).status_code for one in (link, new_link)] == [404, 200]
+
+
+def test_a_reload_adds_no_second_topic(browser):
+    form = open_form(browser, "/account/notifications", "Get alerts on my phone")
+    assert [form.send(browser).status_code for _ in range(2)] == [200, 302]
+    assert Channel.objects.count() == 1
+
+
+def test_neither_a_reload_nor_back_makes_a_second_feed_key(db):
+    browser, shop = make_browser(with_app(User.objects.create_superuser("op@winecellar.example", PASSWORD))), merchant()
+    form = open_form(browser, "/admin/pricing/feedkey/add/", "Save")
+    assert "wck_" in form.send(browser, merchant=shop.pk).text
+    assert form.send(browser, merchant=shop.pk)["Location"] == "/admin/pricing/feedkey/"
+    assert go_back(browser, form).send(browser, merchant=shop.pk)["Location"] == "/admin/pricing/feedkey/"
+    assert FeedKey.objects.count() == 1
+
+
+def test_back_and_get_new_codes_keeps_the_recovery_codes_that_were_saved(alice):
+    browser = make_browser(with_app(alice))
+    open_form(browser, "/account/confirm-password", "Continue").send(browser, password=PASSWORD)
+    form = open_form(browser, "/account/recovery-codes/new", "Get new codes")
+    codes = re.findall("<code>.*", form.send(browser, follow=True).text)
+    assert codes
+    assert re.findall("<code>.*", go_back(browser, form).send(browser, follow=True).text) == codes
