@@ -5,15 +5,15 @@ from __future__ import annotations
 import secrets
 from collections.abc import Callable
 from functools import wraps
-from typing import Any
+from typing import Any, TypeVar, cast
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 
 FORM_ID = "form"  # in the query of a form's page
 
-View = Callable[..., HttpResponse]
+View = TypeVar("View", bound=Callable[..., HttpResponseBase])
 
 
 def adds_something(view: View) -> View:
@@ -23,13 +23,13 @@ def adds_something(view: View) -> View:
     """
 
     @wraps(view)
-    def with_form_id(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
+    def with_form_id(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponseBase:
         is_browser = "text/html" in request.headers.get("Accept", "")
         if request.method == "GET" and is_browser and FORM_ID not in request.GET:
             return redirect(make_new_address(request))
         return view(request, *args, **kwargs)
 
-    return with_form_id
+    return cast(View, with_form_id)
 
 
 def make_new_address(request: HttpRequest) -> str:
@@ -39,10 +39,16 @@ def make_new_address(request: HttpRequest) -> str:
     return f"{request.path}?{query.urlencode()}"
 
 
+def mark_as_result(response: HttpResponse, *, afterwards: str) -> HttpResponse:
+    """Marks a page that reports success without a redirect. A reload leads to the address `afterwards`."""
+    response.page_afterwards = afterwards  # type: ignore[attr-defined]
+    return response
+
+
 def shown_once(response: HttpResponse, *, afterwards: str) -> HttpResponse:
     """Marks a page that shows a new secret. A reload leads to the page with the name `afterwards`, and makes none."""
-    response.page_afterwards = reverse(afterwards)  # type: ignore[attr-defined]
-    return response
+    response.shows_secret = True  # type: ignore[attr-defined]
+    return mark_as_result(response, afterwards=reverse(afterwards))
 
 
 def offer_correction(response: HttpResponse, *, address: str, button: str) -> HttpResponse:

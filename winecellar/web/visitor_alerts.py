@@ -35,6 +35,7 @@ from pricing.models import Wine
 from pricing.selectors import merchant_names
 from pricing.text import one_line
 from security import rate_limits
+from security.sent_forms import mark_as_result
 from security.signed_links import LinkSigner
 from winecellar.accounts import labels as account_labels
 from winecellar.accounts import mailboxes
@@ -100,7 +101,7 @@ def _request_alert(request: HttpRequest, form: BaseAlertForm, wine: Wine | None,
             form.add_error("email", account_labels.NO_MORE_EMAILS)
             return None
     context = {"email": email, "title": _title(pending), "again_url": again_url}
-    return render(request, "alerts/check_email.html", context)
+    return mark_as_result(render(request, "alerts/check_email.html", context), afterwards=again_url)
 
 
 def _title(pending: PendingAlert) -> str:

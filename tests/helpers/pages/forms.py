@@ -1,9 +1,10 @@
 """Reads the forms of a page, and sends them as a browser would."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from html.parser import HTMLParser
 from urllib.parse import urldefrag, urljoin
 
+from django.core.files.uploadedfile import SimpleUploadedFile
 from django.test import Client
 
 
@@ -33,7 +34,14 @@ class PageForm:
                 values.setdefault(control.name, []).extend(control.values)
         return values
 
+    def with_value(self, name: str, value: str) -> "PageForm":
+        controls = [replace(each, values=[value]) if each.name == name else each for each in self.controls]
+        return replace(self, controls=controls)
+
     def send(self, client: Client, *, follow=False, **typed):
+        """Sends the value of a field for files as a file's content."""
+        uploads = [each for each in self.controls if each.type == "file" and each.values]
+        typed |= {each.name: SimpleUploadedFile("wines.csv", each.values[0]) for each in uploads}
         send = client.post if self.method == "post" else client.get
         return send(
             self.action, self.values | typed, follow=follow, headers={"Referer": f"http://testserver{self.page}"}
