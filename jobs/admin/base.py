@@ -10,6 +10,7 @@ from django.contrib.admin.utils import quote
 from django.core.exceptions import PermissionDenied
 from django.db.models import Model
 from django.http import Http404, HttpRequest, HttpResponse
+from django.shortcuts import redirect
 from django.template.response import TemplateResponse
 from django.urls import URLPattern, reverse
 from django.utils import timezone
@@ -67,6 +68,15 @@ def _in_utc(view: Callable[..., HttpResponse]) -> Callable[..., HttpResponse]:
             return response.render() if isinstance(response, TemplateResponse) else response
 
     return wrapper
+
+
+def may_view(request: HttpRequest, model: type[Model]) -> bool:
+    return admin.site.get_model_admin(model).has_view_or_change_permission(request)
+
+
+def redirect_to_record(request: HttpRequest, model: type[Model], pk: Any) -> HttpResponse:
+    """Ends an action on its record's page, or on the admin's first page if this person may not see the record."""
+    return redirect(change_url(model, pk) if may_view(request, model) else "admin:index")
 
 
 def change_url(model: type[Model], pk: Any) -> str:

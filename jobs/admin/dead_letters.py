@@ -19,7 +19,7 @@ from django.urls import path, reverse
 from django.utils.http import urlencode
 
 from jobs import labels
-from jobs.admin.base import QueueAdmin
+from jobs.admin.base import QueueAdmin, may_view, redirect_to_record
 from jobs.admin.charts import sparkline
 from jobs.conf import settings
 from jobs.dead_letters import dry_run, selectors, services, store
@@ -378,7 +378,7 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
         messages.info(request, text)
         next_batch = reverse("admin:jobs_deadletter_decide", args=[action.name])
         return redirect(f"{next_batch}?{urlencode(result.rest.as_query())}")
-    if result.redrive:
+    if result.redrive and may_view(request, Redrive):
         return redirect("admin:jobs_redrive_change", result.redrive.pk)
     if len(result.ids) == 1:
         return redirect("admin:jobs_deadletter_change", result.ids[0])
@@ -429,7 +429,7 @@ class RedriveAdmin(QueueAdmin):
             messages.success(request, "The redrive is stopping. No more dead letters are sent.")
         else:
             messages.warning(request, "This redrive has already ended.")
-        return redirect("admin:jobs_redrive_change", pk)
+        return redirect_to_record(request, Redrive, pk)
 
     def _may_redrive(self, request: HttpRequest, run: Redrive) -> bool:
         return bool(request.user.has_perm(f"jobs.{run.kind}_deadletter"))

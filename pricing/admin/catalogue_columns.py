@@ -19,6 +19,7 @@ from django.shortcuts import redirect
 from django.template.response import TemplateResponse
 from django.utils import timezone
 
+from jobs.admin.base import redirect_to_record
 from pricing import labels
 from pricing.catalogues import column_choices, example_offers, sheet_summaries
 from pricing.catalogues.column_choices import SheetChoice
@@ -254,4 +255,4 @@ def _save(
     if source:
         source_services.check_now(source=source)
         return redirect("followed-shop", source.pk)
-    return redirect("admin:pricing_cataloguefile_change", (again or file).pk)
+    return redirect_to_record(request, CatalogueFile, (again or file).pk)

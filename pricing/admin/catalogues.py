@@ -13,11 +13,11 @@ from django.core.exceptions import PermissionDenied
 from django.db import transaction
 from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import get_object_or_404, redirect
+from django.shortcuts import get_object_or_404
 from django.urls import URLPattern, path
 from django.utils import timezone
 
-from jobs.admin.base import ReadOnlyAdmin
+from jobs.admin.base import ReadOnlyAdmin, redirect_to_record
 from pricing import labels
 from pricing.admin.catalogue_columns import choose_columns
 from pricing.catalogues import files, importer, missing_rows, report, row_source, sheet_summaries
@@ -109,12 +109,12 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
         self, request: HttpRequest, obj: CatalogueFile, post_url_continue: str | None = None
     ) -> HttpResponse:
         self.message_user(request, labels.FILE_UPLOADED.format(name=obj.name))
-        return redirect("admin:pricing_cataloguefile_change", obj.pk)
+        return redirect_to_record(request, CatalogueFile, obj.pk)
 
     def change_view(
         self, request: HttpRequest, object_id: str, form_url: str = "", extra_context: dict[str, Any] | None = None
     ) -> HttpResponse:
-        file = CatalogueFile.objects.filter(pk=object_id).first() if object_id.isdigit() else None
+        file = self.get_object(request, object_id)
         context = extra_context or {}
         if file is not None:
             shown = report.as_json(file)
@@ -152,7 +152,8 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
-        self.fields["delimiter"].strip = False  # type: ignore[attr-defined]  # it may be a tab
+        if "delimiter" in self.fields:  # not for staff who may only view the settings
+            self.fields["delimiter"].strip = False  # type: ignore[attr-defined]  # it may be a tab
 
     def clean_columns(self) -> Any:
         return self.cleaned_data["columns"] or {}

@@ -34,6 +34,18 @@ from pricing.vintages import members_of
 COUNTRY_GROUPS = {"EU": "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK", "UK": "GB"}
 
 
+def _check_id(text: str, pattern: str, rule: str) -> str:
+    if not re.fullmatch(pattern, text):
+        raise forms.ValidationError(rule)
+    return text
+
+
+def _check_range(number: int | None, lowest: int, highest: int) -> int | None:
+    if number is not None and not lowest <= number <= highest:
+        raise forms.ValidationError(labels.NUMBER_RULE.format(lowest=lowest, highest=highest))
+    return number
+
+
 class MerchantForm(forms.ModelForm):  # type: ignore[type-arg]
     """Offers countries by their names, and accepts the codes of a list in any case and with any separator."""
 
@@ -52,6 +64,9 @@ class MerchantForm(forms.ModelForm):  # type: ignore[type-arg]
         super().__init__(*args, **kwargs)
         self.initial["delivers_to"] = ", ".join(self.instance.delivers_to)
 
+    def clean_id(self) -> str:
+        return _check_id(self.cleaned_data["id"], r"mch_[a-z0-9_]+", labels.MERCHANT_ID_RULE)
+
     def clean_delivers_to(self) -> list[str]:
         sent = re.findall(r"[^\s,;]+", self.cleaned_data["delivers_to"].upper())
         found = {code for each in sent for code in COUNTRY_GROUPS.get(each, each).split()}
@@ -65,10 +80,11 @@ class MerchantAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     form = MerchantForm
     list_display = ("name", "id", "website", "country")
     search_fields = ("id", "name")
+    exclude = ("created_at",)
     formfield_overrides = {models.URLField: {"assume_scheme": "https"}}
 
     def get_readonly_fields(self, request: HttpRequest, obj: Merchant | None = None) -> tuple[str, ...]:
-        return ("id", "created_at") if obj else ("created_at",)
+        return ("id", "created_at") if obj else ()
 
 
 class WineForm(forms.ModelForm):  # type: ignore[type-arg]
@@ -76,6 +92,15 @@ class WineForm(forms.ModelForm):  # type: ignore[type-arg]
 
     gtin = forms.CharField(required=False, label="GTIN", help_text="The barcode of the bottle.")
     lwin = forms.CharField(required=False, label="LWIN", help_text="Only the first seven digits are used.")
+
+    def clean_id(self) -> str:
+        return _check_id(self.cleaned_data["id"], r"wn_[A-Za-z0-9_]+", labels.WINE_ID_RULE)
+
+    def clean_vintage(self) -> int | None:
+        return _check_range(self.cleaned_data["vintage"], 1700, 2200)
+
+    def clean_size_ml(self) -> int | None:
+        return _check_range(self.cleaned_data["size_ml"], 50, 30_000)
 
     def clean_gtin(self) -> str:
         text: str = self.cleaned_data["gtin"]
@@ -97,12 +122,13 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     form = WineForm
     list_display = ("name", "vintage", "producer", "size_ml", "country", "region", "retired_at")
     list_filter = ("colour", "country", "visibility")
+    exclude = ("created_at",)
     search_fields = ("id", "name", "producer", "region", "=gtin", "=lwin")
 
     def get_readonly_fields(self, request: HttpRequest, obj: Wine | None = None) -> tuple[str, ...]:
         if obj and obj.merged_into_id:  # only undoing the merge lists it again
             return ("id", "created_at", "retired_at", "merged_into")
-        return ("id", "created_at") if obj else ("created_at",)
+        return ("id", "created_at") if obj else ()
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
         """Lets a wine's likely duplicates go with it, although nobody can delete them on their own page."""

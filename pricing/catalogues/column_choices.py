@@ -51,7 +51,8 @@ def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
     if not file.pieces.exists():
         raise row_source.FileRefusedError(labels.TRIAL_FILE_GONE)
 
-    stored = CatalogueSettings.objects.select_related("merchant").get(merchant=file.merchant_id)
+    stored = CatalogueSettings.objects.filter(merchant=file.merchant_id).first()
+    stored = stored or CatalogueSettings(merchant=file.merchant)  # an operator has deleted them
     _update_settings(stored, choices, file)
     trial = deepcopy(file)
     if file.is_sent:
@@ -79,7 +80,7 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
     file is read again by its next check.
     """
     with transaction.atomic():
-        stored = CatalogueSettings.objects.select_for_update().get(merchant=file.merchant_id)
+        stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant_id=file.merchant_id)
         _update_settings(stored, choices, file)
         stored.save(update_fields=["chosen_columns", "columns"])
         if not file.is_sent:

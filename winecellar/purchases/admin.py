@@ -257,6 +257,9 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     autocomplete_fields = ("wine", "merchant")
     fields = ("merchant", "wine", "on_hand", "reserved", "price", "currency", "counted", "counted_at", "changed_at")
 
+    def get_fields(self, request: HttpRequest, obj: StockItem | None = None) -> tuple[str, ...]:
+        return self.fields if obj else ("merchant", "wine", "on_hand", "price", "currency")
+
     def get_readonly_fields(self, request: HttpRequest, obj: StockItem | None = None) -> tuple[str, ...]:
         return ("reserved", "counted", "counted_at", "changed_at", *(("merchant", "wine") if obj else ()))
 
