@@ -15,6 +15,7 @@ from django.utils import timezone
 from alerts.deliver.channels import services as channels
 from alerts.models import Alert, AtomFeed, Suppression
 from jobs.admin.base import change_url
+from jobs.downtime.__init__ import SITE_WAS_OFF
 from jobs.models import AuditEntry, Breaker, Incident, Redrive
 from jobs.testing import published, run_job, run_pending
 from pricing.corrections import services as corrections
@@ -214,9 +215,7 @@ def _add_operators_work() -> list[str]:
     open_incident = Incident.objects.create(
         alarm="dead-letters", subject="price-history", since=now, opened_at=now, last_true_at=now
     )
-    over = Incident.objects.create(
-        alarm="dead-letters", subject="search-index", since=now, opened_at=now, last_true_at=now
-    )
+    over = Incident.objects.create(alarm=SITE_WAS_OFF, since=now, opened_at=now, last_true_at=now)
     Breaker.objects.create(name="bank", failed=5, opened_at=now, probe_at=now, last_failed_at=now, reason="401")
     HeldPrice.objects.create(merchant=merchant, wine=wine, price_usd=1, occurred_at=now, reason="far")
     twin, merged = cast.wine("twin", name="Montrose"), cast.wine("merged", name="Chateau Montrose")
