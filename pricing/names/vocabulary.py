@@ -77,6 +77,11 @@ class Place:
         return self.within[-1] if self.within else self.name
 
     @property
+    def is_kind_of_wine(self) -> bool:
+        """Returns whether its wines have one colour or style, as those of Barolo do."""
+        return bool(self.colour or self.style)
+
+    @property
     def region(self) -> str:
         """Returns the place as a wine's page shows it: “Pauillac, Bordeaux”."""
         return ", ".join((self.name, *self.within[-2:-1])) if self.within else ""

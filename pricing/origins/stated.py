@@ -85,7 +85,16 @@ class _WineTerms:
 
 
 def read_stated(texts: OriginTexts) -> StatedTraits:
-    return _weigh(frozenset(map(_read_title, texts.titles)), texts._replace(titles=(), producers=()))
+    only_names = _list_places_in_names(texts.producers)
+    titles = frozenset(title._replace(meant=title.meant - only_names) for title in map(_read_title, texts.titles))
+    return _weigh(titles, texts._replace(titles=(), producers=()))
+
+
+@lru_cache(maxsize=2_000)
+def _list_places_in_names(producers: tuple[str, ...]) -> frozenset[Term]:
+    """Returns the places that a title has merely as part of its producer's name: Sicily for Vega Sicilia."""
+    places = [term for producer in producers for term in list_terms(producer) if term.kind is WordKind.PLACE]
+    return frozenset(term for term in places if not PLACES[term.value].is_kind_of_wine)
 
 
 def _read_title(title: str) -> _TitleTerms:
@@ -172,7 +181,7 @@ def _find_places(
 
 def _is_kind_of_wine(place: Place, meant: set[Term]) -> bool:
     """Returns True for Barolo, but not for places that may be names: “Victoria”, “Port Phillip Pinot Noir”."""
-    return bool(place.colour or place.style) and _values(meant, *GRAPES) <= set(place.grapes)
+    return place.is_kind_of_wine and _values(meant, *GRAPES) <= set(place.grapes)
 
 
 def _names_other_grapes(statement: ShopStatement) -> bool:

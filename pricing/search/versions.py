@@ -13,7 +13,7 @@ from pricing.origins import producers
 from pricing.search.keywords import TAG_MARK
 
 WORD_RULES = 3  # raise it when documents or queries get other words or tags
-ORIGIN_RULES = 1  # raise it after a change to the code of pricing/origins
+ORIGIN_RULES = 2  # raise it after a change to the code of pricing/origins
 # Documents and saved searches of this vocabulary are stored without its hash. Under a second tag for the same words,
 # two releases that run side by side would keep rewriting each other's.
 UNTAGGED_VOCABULARY = "08b2e6a5"
@@ -32,9 +32,9 @@ def make_version_tag(names: Path) -> str:
 def make_knowledge_tag(names: Path, origins: Path) -> str:
     """Returns the tag that stands for what we know about wines.
 
-    When it changes, saved searches keep their keys, and report nothing because of it. A new price rebuilds a document
-    with another such tag at once. The vocabulary counts here too, so that a search with new keys does not miss that
-    price.
+    When it changes, saved searches keep their keys, and report only the wines that now fit at their price. A new price
+    rebuilds a document with another such tag at once. The vocabulary counts here too, so that a search with new keys
+    does not miss that price.
     """
     return f"{TAG_MARK * 3}k{ORIGIN_RULES}_{_hash_data(names, origins)}"
 

@@ -147,3 +147,17 @@ def test_the_tables_name_only_places_grapes_and_types_that_search_knows():
     for path in producers.DATA.iterdir():
         for heading in re.findall(r"^\[(.+)\]", path.read_text(encoding="utf-8"), re.MULTILINE):
             assert {part.strip() for part in heading.split(";")} <= {"", *PLACES, *COLOURS, *STYLES, *grapes}
+
+
+@pytest.mark.parametrize(
+    ("producer", "title", "region", "expected"),
+    [
+        ("Vega Sicilia", "Vega Sicilia Valbuena 2017", "", "ribera del duero, not italy"),
+        ("Produttori del Barbaresco", "Produttori del Barbaresco 2017", "Barbaresco", "barbaresco, nebbiolo"),
+        ("Hollin", "Hollin Sicilia Rosso 2017", "Sicily", "italy"),
+    ],
+)
+def test_a_region_in_the_name_of_the_producer_is_no_origin(producer, title, region, expected):
+    facts = describe_listing(read_listing(title, producer=producer), shop="Shop", default_size_ml=750).facts
+    assert facts.region == region
+    check(documents.build(*wine(title, producer=producer, country=facts.country, region=facts.region)), expected)
