@@ -56,6 +56,7 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
                 "price": None if each.price is None else f"{each.price} {each.currency}".rstrip(),
                 "wine": found[each.source_id].name,
                 "note": found[each.source_id].note,
+                "bottles": each.listed.packing.pack if each.listed.packing else 1,
             }
             for each in shown[:EXAMPLES]
         ],
