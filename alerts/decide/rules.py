@@ -231,9 +231,9 @@ def _is_only_found(alert: AlertTerms, memory: WineMemory, offer: OfferNow, news:
     match offer.origin:
         case PriceOrigin.FIRST_IMPORT:
             return alert.kind is AlertKind.ANY
-        case PriceOrigin.CORRECTION:
+        case PriceOrigin.CORRECTION | PriceOrigin.INDEX:
             return alert.kind is AlertKind.ANY or news is NewsKind.DROP
-    return offer.origin is PriceOrigin.INDEX
+    return False
 
 
 def _end_of_wait(

@@ -1,4 +1,4 @@
-"""Saved searches cover wines by guesses and tags. Learning more about a wine is no news, but its next drop is."""
+"""Saved searches cover wines by guesses and tags. A wine that fits only later is news once, if it is at their price."""
 
 from datetime import timedelta
 from functools import partial
@@ -23,6 +23,7 @@ from tests.helpers.searches.shops import bottle, emails, offer, reported, watch
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 imports_lists = pytest.mark.django_db(transaction=True)
 with_and_without_price = pytest.mark.parametrize("target", [None, 200])
+KRUG_AT_180 = "Krug Vintage 2019 £180.00 at Shop GB, below your £200.00"
 
 
 @pytest.fixture(autouse=True)
@@ -56,18 +57,19 @@ def list_before_upgrade(monkeypatch):
 @pytest.mark.cases(1)
 @with_and_without_price
 @pytest.mark.parametrize("reindex", [partial(run_job, "search-origins"), index.rebuild])
-def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upgrade, reindex, target):
+def test_an_upgrade_reports_only_wines_at_the_price_and_later_drops(list_before_upgrade, reindex, target):
     watch("champagne", target)
     cheap, dear = list_before_upgrade()
     reindex()
     run_job("alert-snoozes")
-    assert emails() == []
+    assert reported() == ([KRUG_AT_180] if target else [])
     assert [each.key for each in published() if each.type == "wine.indexed"].count(cheap.pk) == 2
     offer(cheap, 182)
     assert emails() == []
-    assert not Notification.objects.exists()  # which webhooks and pushes are made of
+    assert Notification.objects.count() == (1 if target else 0)  # which webhooks and pushes are made of
     offer(cheap, 160)
-    assert reported() == ["Krug Vintage 2019 £160.00 at Shop GB, down 11.1%"]
+    since = " since your last alert" if target else ""
+    assert reported() == [f"Krug Vintage 2019 £160.00 at Shop GB, down 11.1%{since}"]
     offer(dear, 199)
     assert [line[:25] for line in reported()] == ["Dom Perignon 2019 £199.00"]
 
@@ -80,16 +82,17 @@ def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target)
     run_job("search-documents")
     offer(dear, 190)
     early = reported("search-alerts")
-    assert len(early + reported()) == 1
+    wines = sorted(line.split()[0] for line in early + reported())
+    assert wines == (["Dom", "Krug"] if target else ["Dom"])
 
 
 @pytest.mark.expensive
 @with_and_without_price
-def test_new_keys_report_none_of_the_noted_wines_but_later_drops(list_before_upgrade, target):
+def test_new_keys_report_none_of_the_known_wines_but_later_drops(list_before_upgrade, target):
     watch("champagne", target)
     cheap, _ = list_before_upgrade()
     run_job("search-origins")
-    assert emails() == []
+    assert reported() == ([KRUG_AT_180] if target else [])
     SearchKey.objects.update(version="of another vocabulary")
     run_job("alert-snoozes")
     assert emails() == []
@@ -98,11 +101,11 @@ def test_new_keys_report_none_of_the_noted_wines_but_later_drops(list_before_upg
 
 
 @pytest.mark.expensive
-def test_the_pages_of_a_search_show_the_wines_at_its_price_that_it_has_only_noted(list_before_upgrade, client):
+def test_the_pages_of_a_search_show_the_wines_at_its_price_that_fit_only_later(list_before_upgrade, client):
     alert = watch("champagne", 200)
     list_before_upgrade()
     run_job("search-documents")
-    assert emails() == []
+    assert reported() == [KRUG_AT_180]
     client.force_login(alert.user)
     for address in (reverse("alert", args=[alert.pk]), reverse("alerts"), reverse("found-wines")):
         page = client.get(address).text
@@ -129,15 +132,16 @@ def test_a_search_that_is_saved_during_the_upgrade_gets_its_first_report(list_be
 @imports_lists
 @with_and_without_price
 @pytest.mark.parametrize(("shop", "price"), [("A", 100), ("B", 220)])
-def test_new_tags_of_any_shop_report_nothing_but_later_drops_are_reported(shop, price, target):
+def test_new_tags_of_any_shop_report_only_a_wine_at_the_price_and_later_drops(shop, price, target):
     watch("jura", target)
     send("1;Domaine Hollin Les Almes 2019;;100")
     assert emails() == []
     send(f"1;Domaine Hollin Les Almes 2019;Jura, Organic;{price}", shop=shop, hours=1)
-    assert emails() == []
+    assert reported() == (["Domaine Hollin Les Almes 2019 £100.00 at Shop A, below your £200.00"] if target else [])
     assert Wine.objects.get().region == ""
     send(f"1;Domaine Hollin Les Almes 2019;{Listing.objects.get(merchant='mch_a').tags};90", hours=2)
-    assert reported() == ["Domaine Hollin Les Almes 2019 £90.00 at Shop A, down 10%"]
+    since = " since your last alert" if target else ""
+    assert reported() == [f"Domaine Hollin Les Almes 2019 £90.00 at Shop A, down 10%{since}"]
 
 
 @imports_lists
@@ -147,7 +151,10 @@ def test_a_drop_that_comes_with_the_tags_is_reported_although_the_index_lags():
     emails()
     send("1;Domaine Hollin Les Almes 2019;Jura;100", "2;Domaine Verrat Le Puits 2019;Jura;190", hours=1)
     assert reported("alert-matching") == []
-    assert reported() == ["Domaine Verrat Le Puits 2019 £190.00 at Shop A, below your £200.00"]
+    assert reported() == [
+        "Domaine Verrat Le Puits 2019 £190.00 at Shop A, below your £200.00",
+        "Domaine Hollin Les Almes 2019 £100.00 at Shop A, below your £200.00",
+    ]
 
 
 @pytest.mark.expensive

@@ -134,16 +134,16 @@ class TestAlerts:
         run_job("stored-searches")
         assert reported_names() == ["Barolo Civetta"]
 
-    def test_a_stored_wish_also_reports_a_wine_that_indexing_again_has_only_noted(self, client):
+    def test_a_stored_wish_reports_a_wine_once_that_fits_only_after_indexing_again(self, client):
         import_wishes(client, "Krug Clos du Mesnil Champagne,2019,,£50")
         store_as_plain_words()
         with mock.patch("pricing.origins.traits.find_names", return_value=()):
             offer(bottle("Krug Clos du Mesnil"), 40)
             assert reported() == []
         index.rebuild()
-        assert reported() == []
-        run_job("stored-searches")
         assert reported_names() == ["Krug Clos du Mesnil"]
+        run_job("stored-searches")
+        assert reported() == []
 
     def test_a_stored_alert_for_my_wine_becomes_a_wish_and_a_typed_search_does_not(self, client):
         own_bottle(client, "Civetta Barolo")
