@@ -35,6 +35,8 @@ log = structlog.get_logger(__name__)
 PARSE_ERRORS = (ValueError, KeyError, TypeError, AttributeError, IndexError)
 # Postmark's types of permanent bounces. Anymail reports temporary ones as bounced too.
 POSTMARK_PERMANENT = {"HardBounce", "BadEmailAddress", "ManuallyDeactivated"}
+# The recipient's spam filter has refused one email. Anymail reports that as a complaint.
+POSTMARK_FILTERED = "SpamNotification"
 # Resend's events that anymail does not know: an address on Resend's own suppression list, and an email that it accepted
 # and could not send, for example because of a quota or an unverified domain.
 RESEND_SUPPRESSED, RESEND_FAILED = "email.suppressed", "email.failed"
@@ -43,9 +45,11 @@ CONSUMER = "email-provider"  # the dead letters of emails that failed at the pro
 
 def suppression_reason(event: AnymailTrackingEvent) -> Suppression.Reason | None:
     """Returns why to suppress the address, or None if it may accept the next email."""
+    raw: Any = event.esp_event
+    if raw.get("Type") == POSTMARK_FILTERED:
+        return None
     if event.event_type == EventType.COMPLAINED:
         return Suppression.Reason.COMPLAINED
-    raw: Any = event.esp_event
     if raw.get("type") == RESEND_SUPPRESSED:
         return Suppression.Reason.BOUNCED
     if event.event_type not in {EventType.BOUNCED, EventType.REJECTED}:

@@ -198,6 +198,7 @@ def test_an_invalid_report_never_causes_a_server_error(body: bytes) -> None:
         ("SoftBounce", False),
         ("Transient", False),
         ("SpamComplaint", True),
+        ("SpamNotification", False),
     ],
 )
 def test_postmark_signs_in_with_a_password_and_soft_bounces_suppress_nothing(
