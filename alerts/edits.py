@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection
+from decimal import Decimal
 
 from django.db import OperationalError, transaction
 from django.db.models import Exists, OuterRef, Q, QuerySet
@@ -15,7 +16,7 @@ from django.db.models import Exists, OuterRef, Q, QuerySet
 from alerts.constants import WINES_PER_ALERT
 from alerts.cover.searches import list_covered
 from alerts.cover.wines import wines_of
-from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification, ReportDraft, was_met
+from alerts.models import Alert, AlertMatch, ChannelDelivery, Decision, Notification, ReportDraft, was_met
 from jobs.lib.database import is_locked, run
 from pricing.currencies.display_currency import latest_converter
 from pricing.models import Wine
@@ -28,16 +29,41 @@ LOCK_PAUSE_SECONDS = 0.05
 # bottle stays, so that its history says that it was not sent.
 DELETE_WAITING = """
 DELETE FROM alerts_notification
-WHERE alert_id = %s AND report_after IS NOT NULL AND is_found_wine AND coalesce(vintage_id, '') <> ALL(%s::text[])
+WHERE alert_id = ANY(%s::bigint[]) AND report_after IS NOT NULL AND is_found_wine
+  AND coalesce(vintage_id, '') <> ALL(%s::text[])
 """
 
 
 def start_anew(alert: Alert, *, kept_ids: Collection[str] = ()) -> None:
     """Outdates the alert's notifications and deletes its matches, except those about the wines with `kept_ids`."""
-    run(DELETE_WAITING, [alert.pk, list(kept_ids)], keep_plan=False)
-    current = Notification.objects.filter(alert=alert, is_outdated=False)
+    start_all_anew([alert], kept_ids=kept_ids)
+
+
+def start_all_anew(alerts: Collection[Alert], *, kept_ids: Collection[str] = ()) -> None:
+    run(DELETE_WAITING, [[alert.pk for alert in alerts], list(kept_ids)], keep_plan=False)
+    current = Notification.objects.filter(alert__in=alerts, is_outdated=False)
     _update(current.exclude(vintage__in=kept_ids), is_outdated=True)
-    AlertMatch.objects.filter(alert=alert).exclude(wine__in=kept_ids).delete()
+    AlertMatch.objects.filter(alert__in=alerts).exclude(wine__in=kept_ids).delete()
+
+
+def convert_amount(amount: Decimal | None, alert: Alert, currency: str) -> Decimal | None:
+    """Converts an amount of an alert to the currency that it is about to get, at the latest rate."""
+    if amount is None:
+        return None
+    return Decimal(latest_converter().convert(CurrencyAmount(amount, alert.currency), currency))
+
+
+def keep_currency_of_history(alerts: Collection[Alert]) -> None:
+    """Writes the present currency into the decisions of alerts that are about to get another."""
+    for currency in {alert.currency for alert in alerts}:
+        of_currency = [alert for alert in alerts if alert.currency == currency]
+        Decision.objects.filter(alert__in=of_currency, currency="").update(currency=currency)
+
+
+def select_unsent(alerts: Collection[Alert]) -> QuerySet[Notification]:
+    """Selects the alerts' notifications that wait for their email, summary, push or webhook."""
+    queued = ChannelDelivery.objects.filter(notification=OuterRef("pk"), state=ChannelDelivery.State.QUEUED)
+    return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert__in=alerts, is_outdated=False)
 
 
 def find_kept_wines(before: Alert, after: Alert) -> set[str]:
@@ -46,7 +72,7 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
     With a price, the check finds each wine again. Without one, it would miss a drop before a wine's last change.
     """
     has_same_offers = before.shopper("") == after.shopper("") and before.saved_search.low == after.saved_search.low
-    unsent = _select_for_any_channel(before)
+    unsent = select_unsent([before])
     if after.target is not None or not has_same_offers or _may_lack_wines(before, unsent):
         return set()
     unsent_ids = set(unsent.values_list("vintage", flat=True))
@@ -144,12 +170,6 @@ def _may_lack_wines(alert: Alert, unsent: QuerySet[Notification]) -> bool:
         if groups is None or sum(groups.values()) > WINES_PER_ALERT:
             return True
     return False
-
-
-def _select_for_any_channel(alert: Alert) -> QuerySet[Notification]:
-    """Selects the alert's notifications that wait for their email, summary, push or webhook."""
-    queued = ChannelDelivery.objects.filter(notification=OuterRef("pk"), state=ChannelDelivery.State.QUEUED)
-    return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert=alert, is_outdated=False)
 
 
 def _update(notifications: QuerySet[Notification], **columns: bool) -> None:

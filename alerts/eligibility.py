@@ -1,8 +1,9 @@
-"""Defines who gets emails and notifications, and which news they still want. Matching and every sender use it."""
+"""Defines who gets emails and notifications, and which news they still want. Senders and pages use it."""
 
 from __future__ import annotations
 
 from datetime import datetime, timedelta
+from enum import StrEnum, auto
 from typing import TypeVar
 
 from django.contrib.auth import get_user_model
@@ -13,12 +14,28 @@ from alerts.constants import ONLY_COUNTED
 Row = TypeVar("Row", bound=Model)
 LAST_NEWS_WAITS = timedelta(days=8)  # after an alert has expired: until the next weekly summary, and a day to send it
 # The only columns of a person that workers may read (see database_roles.py).
-EMAIL_COLUMNS = {"id", "email", "name", "is_active", "time_zone", "currency", "country", "region", "random_id"}
+EMAIL_COLUMNS = {
+    *("id", "email", "name", "is_active", "time_zone", "currency", "country", "region"),
+    *("random_id", "address_changes"),
+}
 
 # has_confirmed_address() in SQL, for `alert`. Not joined (OFFSET 0): that might read everybody's address.
 CONFIRMED_SQL = """EXISTS (
     SELECT FROM account_emailaddress address
     WHERE address.user_id = alert.user_id AND address."primary" AND address.verified OFFSET 0)"""
+
+
+class EmailRoute(StrEnum):
+    """How a person's alerts reach their mailbox. Everybody has exactly one route."""
+
+    IMMEDIATE = auto()
+    DAILY = auto()
+    WEEKLY = auto()
+    TURNED_OFF = auto()
+    UNREACHABLE = auto()  # the address is suppressed or not confirmed, or the account is closed
+
+
+EMAILING_ROUTES = (EmailRoute.IMMEDIATE, EmailRoute.DAILY, EmailRoute.WEEKLY)
 
 
 def _condition(prefix: str, **lookups: object) -> Q:
@@ -31,7 +48,20 @@ def has_confirmed_address(prefix: str = "") -> Q:
     return _condition(prefix, emailaddress__primary=True, emailaddress__verified=True)
 
 
+def has_route(route: EmailRoute, prefix: str = "") -> Q:
+    """Selects the people whose alerts take this route. Senders select by it, and pages ask it (views/promises.py)."""
+    match route:
+        case EmailRoute.UNREACHABLE:
+            return ~_can_be_emailed(prefix)
+        case EmailRoute.TURNED_OFF:
+            return _can_be_emailed(prefix) & _condition(prefix, email_preference__alerts_off_at__isnull=False)
+        case EmailRoute.IMMEDIATE:
+            return gets_alert_emails(prefix) & ~gets_summaries(prefix)
+    return gets_alert_emails(prefix) & _condition(prefix, email_preference__frequency=route.value)
+
+
 def gets_alert_emails(prefix: str = "") -> Q:
+    """Selects the people with any of EMAILING_ROUTES."""
     return _can_be_emailed(prefix) & _condition(prefix, email_preference__alerts_off_at__isnull=True)
 
 
@@ -42,6 +72,11 @@ def gets_summaries(prefix: str = "") -> Q:
 
 def gets_digests(prefix: str = "") -> Q:
     return _can_be_emailed(prefix) & _condition(prefix, email_preference__digest_off_at__isnull=True)
+
+
+def gets_monday_email(prefix: str = "") -> Q:
+    """Selects people who get the weekly summary, their alerts of the week, or both in one email."""
+    return gets_digests(prefix) | has_route(EmailRoute.WEEKLY, prefix)
 
 
 def _can_be_emailed(prefix: str) -> Q:

@@ -26,6 +26,7 @@ urlpatterns = [
     path("alerts/search", searches.save_search, name="alert-search"),
     path("alerts/found", searches.found_wines, name="found-wines"),
     path("alerts/bulk", actions.alerts_bulk, name="alerts-bulk"),
+    path("alerts/convert", reader_settings.convert_alerts, name="alerts-convert"),
     path("alerts/undo", actions.alerts_undo, name="alerts-undo"),
     path("alerts/<int:pk>", alerts.alert_page, name="alert"),
     path("alerts/<int:pk>/edit", alerts.alert_edit, name="alert-edit"),

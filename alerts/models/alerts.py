@@ -51,7 +51,7 @@ class BaseMemory(models.Model):
 class Alert(BaseMemory):
     """Notifies its owner of the wines that it watches. cover/wines.py says which, and decide/rules.py says when.
 
-    An alert for a search has no wine. Amounts are in the alert's currency, which never changes.
+    An alert for a search has no wine. Amounts are in the alert's currency.
     """
 
     class Kind(models.TextChoices):

@@ -29,6 +29,9 @@ class Decision(models.Model):
     outcome = models.CharField(max_length=12, choices=Outcome)
     reason = models.CharField(max_length=200, help_text="As shown to the owner of the alert.")
     price = money(null=True, help_text="In the currency of the alert. Empty without a price.")
+    currency = models.TextField(
+        blank=True, default="", db_default="", help_text="Set once its alert has changed its currency."
+    )
     merchant_name = models.CharField(max_length=120, blank=True)
     offer = models.JSONField(null=True, help_text=OFFER_FACTS)
     wine = models.ForeignKey(

@@ -26,6 +26,7 @@ from alerts.views.selectors import (
     get_alert,
     get_log,
     get_reach,
+    is_last_alert_unsent,
     last_alert_price,
     list_alerts,
 )
@@ -56,7 +57,10 @@ def alert_list(request: HttpRequest) -> HttpResponse:
         now=timezone.now(),
     )
     is_any_active = is_confirmed(request) and not {"watching", "met"}.isdisjoint(page.counts)
-    promise = _promise(request, promises.interval_of_person(user_id(request))) if is_any_active else ""
+    promise = ""
+    if is_any_active:
+        outlook = promises.find_outlook(user_id(request))
+        promise = promises.describe_promise(outlook, promises.interval_of_person(user_id(request)))
     context = {
         "page": page,
         "promise": promise.removeprefix(labels.ALERT_ACTIVE),
@@ -78,17 +82,22 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
     card = find_alert(request, pk)
     log = get_log(card.alert)
     found = list_found(user_id=user_id(request), alert_id=pk, size=FOUND_SHOWN)[0] if card.found_count else []
+    outlook = promises.find_outlook(user_id(request), alert_id=pk)
     context = {
         "card": card,
         "alert": card.alert,
         # Functions, since the page shows one of them at most.
-        "promise": lambda: _promise(request, promises.interval_of_alert(card.alert)),
+        "promise": lambda: promises.describe_promise(outlook, promises.interval_of_alert(card.alert)),
+        "exception": lambda: promises.describe_exception(outlook).removeprefix(labels.ALERT_ACTIVE),
         "checks": lambda: labels.CHECKS[promises.interval_of_alert(card.alert)],
         "found": found,
         "pictures": find_pictures([row.match.wine_id for row in found]) if found else {},
         "log": log,
         "last_price": last_alert_price(card.alert, log),
-        "notify_again": lambda: promises.describe_next_email(card.alert),
+        "is_last_unsent": is_last_alert_unsent(log),
+        "notify": outlook.verb,
+        "notify_again": labels.notify_again(card.alert) if outlook.is_emailed else "",
+        "own_currency": current_reader().currency,
         "last_day": labels.last_day(card.alert),
         "undo_days": labels.undo_days(),
     }
@@ -154,10 +163,6 @@ def _edit_form(request: HttpRequest, alert: Alert) -> BaseAlertForm:
 
 def read_id(text: str) -> int | None:
     return int(text) if text.isascii() and text.isdigit() and len(text) <= LONGEST_ID else None
-
-
-def _promise(request: HttpRequest, interval: labels.CheckInterval) -> str:
-    return promises.describe_promise(user_id=user_id(request), interval=interval)
 
 
 def find_alert(request: HttpRequest, pk: int) -> AlertCard:

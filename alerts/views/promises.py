@@ -5,17 +5,26 @@ A page has one such statement. Merchants send each change at once, but we read f
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from typing import NamedTuple
+from collections.abc import Callable, Collection
+from datetime import datetime
+from functools import cache
+from typing import Any, NamedTuple
 
 from django.conf import settings
+from django.contrib.auth import get_user_model
 from django.db import router
+from django.db.models import Case, Exists, QuerySet, Subquery, Value, When
+from django.db.models.functions import Least
+from django.http import HttpRequest
+from django.utils import timezone
 
 from alerts import labels
 from alerts.cover.wines import wines_of
+from alerts.eligibility import EMAILING_ROUTES, EmailRoute, has_route, is_on
 from alerts.labels import CheckInterval
-from alerts.models import Alert, EmailPreference
+from alerts.models import Alert, AlertMatch
 from jobs.lib.database import fetch_tuples
+from winecellar.accounts.emails import select_outages
 
 IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
 # How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
@@ -59,6 +68,26 @@ class WantedWine(NamedTuple):
     awaits_others: bool = False
 
 
+class EmailOutlook(NamedTuple):
+    """How a person hears of alerts. `held_until` is when the first news that has to wait is due."""
+
+    route: EmailRoute
+    held_until: datetime | None = None
+    is_delayed: bool = False  # by the email provider
+
+    @property
+    def is_emailed(self) -> bool:
+        return bool(settings.EMAIL_URL) and self.route in EMAILING_ROUTES
+
+    @property
+    def is_emailed_at_once(self) -> bool:
+        return self.is_emailed and self.route is EmailRoute.IMMEDIATE and not self.is_delayed
+
+    @property
+    def verb(self) -> str:
+        return "email" if self.is_emailed else "notify"
+
+
 def interval_of_wine(wine_id: str) -> CheckInterval:
     return _find_interval([WantedWine(wine_id)])
 
@@ -95,24 +124,63 @@ def _find_interval(wanted: Collection[WantedWine]) -> CheckInterval:
     return found.pop() if found else CheckInterval.CONTINUOUS
 
 
-def describe_promise(*, user_id: int, interval: CheckInterval) -> str:
-    """Describes how often we check a person's active alert, and when its emails arrive: 1 query."""
+def find_outlook(user_id: int | None, *, alert_id: int | None = None) -> EmailOutlook:
+    """Returns whether, how and when a person hears of their alerts, or of one of them: 1 query.
+
+    It asks the conditions by which the senders select people. A visitor has the default.
+    """
+    if user_id is None:
+        return EmailOutlook(EmailRoute.IMMEDIATE)
+    now = timezone.now()
+    person = get_user_model().objects.filter(pk=user_id)
+    alerts = Alert.objects.filter(is_on(now), user=user_id)
+    if alert_id is not None:
+        alerts = alerts.filter(pk=alert_id)
+
+    routes = [When(Exists(person.filter(has_route(route))), then=Value(route.value)) for route in EmailRoute]
+    holds = [_select_first_hold(rows, now) for rows in (alerts, AlertMatch.objects.filter(alert__in=alerts))]
+    route, held_until, is_delayed = person.values_list(Case(*routes), Least(*holds), Exists(select_outages())).get()
+    return EmailOutlook(EmailRoute(route), held_until, is_delayed)
+
+
+def _select_first_hold(memories: QuerySet[Any], now: datetime) -> Subquery:
+    return Subquery(memories.filter(recheck_at__gt=now).order_by("recheck_at").values("recheck_at")[:1])
+
+
+def describe_promise(outlook: EmailOutlook, interval: CheckInterval) -> str:
+    """Describes how often we check an active alert, and when its emails arrive."""
+    checks = labels.CHECKS[interval]
     if interval is CheckInterval.NEVER:
-        return labels.CHECKS[interval]
-    if not settings.EMAIL_URL:
-        return f"{labels.NO_EMAIL_SERVER} {labels.CHECKS[interval]}"
-    preference = EmailPreference.objects.filter(user_id=user_id).first() or EmailPreference()
-    if preference.alerts_off_at:
-        return f"{labels.NO_EMAILS} {labels.CHECKS[interval]}"
-    if preference.frequency in labels.PROMISES_OF_SUMMARIES:
-        return f"{labels.PROMISES_OF_SUMMARIES[preference.frequency]} {labels.CHECKS[interval]}"
+        return checks
+    if exception := describe_exception(outlook):
+        return f"{exception} {checks}"
     return labels.PROMISES[interval].format(minutes=int(settings.ALERT_PROMISE.total_seconds() // 60))
 
 
-def describe_next_email(alert: Alert) -> str:
-    """Says when the owner gets the alert's next email, or nothing if they get none: 1 query."""
-    turned_off = EmailPreference.objects.filter(user_id=alert.user_id, alerts_off_at__isnull=False)
-    return labels.notify_again(alert) if settings.EMAIL_URL and not turned_off.exists() else ""
+def describe_exception(outlook: EmailOutlook) -> str:
+    """Says why an active alert's next email does not follow its price at once, or returns ""."""
+    hold = labels.on_hold(outlook.held_until) if outlook.held_until else ""
+    if not settings.EMAIL_URL:
+        how = labels.NO_EMAIL_SERVER
+    elif outlook.is_emailed and outlook.is_delayed:
+        how = labels.EMAILS_DELAYED
+    elif outlook.route is not EmailRoute.IMMEDIATE:
+        how = labels.PROMISES_OF_ROUTES[outlook.route]
+    elif hold:
+        return f"{labels.ALERT_ACTIVE}{hold} {labels.EMAILED_AFTER_HOLD}"
+    else:
+        return ""
+    return f"{how} {hold}".strip()
+
+
+def email_outlook(request: HttpRequest) -> dict[str, Callable[[], object]]:
+    """Adds `outlook` to every template, and `notify`, as in “We’ll email you”. Makes 1 query if one is used."""
+
+    @cache
+    def outlook() -> EmailOutlook:
+        return find_outlook(request.user.pk)
+
+    return {"outlook": outlook, "notify": lambda: outlook().verb}
 
 
 def confirm_creation(alert: Alert, *, confirmed: bool) -> str:

@@ -176,6 +176,7 @@ class LogEntry:
 
     at: datetime
     amount: Decimal | None
+    currency: str
     facts: OfferFacts
     merchant_name: str
     event_id: str
@@ -295,6 +296,7 @@ def get_log(alert: Alert) -> list[LogEntry]:
         LogEntry(
             row.decided_at,
             row.price,
+            row.currency or alert.currency,
             OfferFacts.from_json(row.offer),
             row.merchant_name,
             event_id,
@@ -304,7 +306,7 @@ def get_log(alert: Alert) -> list[LogEntry]:
         for event_id, row in decisions.items()
     ]
     entries += [
-        LogEntry(row.created_at, row.new_price, row.facts, row.merchant_name, event_id, None, row)
+        LogEntry(row.created_at, row.new_price, row.currency, row.facts, row.merchant_name, event_id, None, row)
         for event_id, row in notifications.items()
         if event_id not in decisions
     ]
@@ -317,14 +319,22 @@ def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     return next((row.price for row in sent if row.new_price == alert.last_notified_price), alert.last_notified_price)
 
 
+def is_last_alert_unsent(log: Sequence[LogEntry]) -> bool:
+    """Returns whether the last notification has had no email, and will get none."""
+    for entry in log:
+        if (row := entry.notification) and not row.withdrawn:
+            return row.state in (Notification.State.UNWANTED, Notification.State.REFUSED)
+    return False
+
+
 def _make_cards(
     alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
 ) -> list[AlertCard]:
     """Returns a card for each alert. With `spark`, the cards have a chart of their wine's best price."""
     since = now - CHART_PERIOD
-    shown_twins = [pair for pair in twins if pair.for_all_shops in alerts]
-    for_pages = [pair.for_page for pair in shown_twins]
-    found = AlertOffers([*alerts, *for_pages], earlier=since if spark else None)
+    shown_twins = [pair for pair in twins if pair.for_all_shops in alerts or pair.for_page in alerts]
+    others = {alert for pair in shown_twins for alert in pair}.difference(alerts)
+    found = AlertOffers([*alerts, *others], earlier=since if spark else None)
 
     shown = _choose_offers(alerts, shown_twins, found)
     sparks = _draw_sparklines(shown, found, since=since, until=now) if spark else {}
@@ -347,18 +357,20 @@ def _make_cards(
 
 
 def _choose_offers(alerts: Sequence[Alert], twins: Sequence[Twins], found: AlertOffers) -> dict[Alert, _ShownOffer]:
-    """Returns each alert's best offer, or that of its twin's pasted page if that is cheaper."""
+    """Returns each alert's best offer, or its twin's if that is cheaper."""
     shown = {}
     for alert in alerts:
         best = found.best(alert)
         wine = found.wine_of(alert, best) if best else alert.wine
         shown[alert] = _ShownOffer(wine, best)
 
-    for for_page, for_all_shops in twins:
-        pasted = found.best(for_page)
-        best = shown[for_all_shops].offer
-        if pasted and (best is None or pasted.price < best.price):
-            shown[for_all_shops] = _ShownOffer(for_all_shops.wine, pasted)
+    for pair in twins:
+        offers = filter(None, (found.best(pair.for_all_shops), found.best(pair.for_page)))
+        cheapest = min(offers, key=lambda offer: offer.price, default=None)
+        for alert in shown.keys() & pair:
+            best = shown[alert].offer
+            if cheapest and (best is None or cheapest.price < best.price):
+                shown[alert] = _ShownOffer(pair.for_all_shops.wine, cheapest)
     return shown
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from django.core.mail import EmailMultiAlternatives
 from django.utils.encoding import iri_to_uri
@@ -22,11 +21,10 @@ def assemble_email(
     unsubscribe_url: str = "",
     reply_to: Sequence[str] = (),
     headers: Mapping[str, str] | None = None,
-    provider_options: Mapping[str, Any] | None = None,
 ) -> EmailMultiAlternatives:
     """Returns an email from MAIL_FROM, marked as automatic so that it gets no out-of-office reply.
 
-    `message_id` comes from `stable_message_id`. `provider_options` are further fields for the provider's API.
+    `message_id` comes from `stable_message_id`.
     """
     all_headers = {"Message-ID": message_id, **(headers or {}), "Auto-Submitted": "auto-generated"}
     if unsubscribe_url:
@@ -36,8 +34,6 @@ def assemble_email(
     )
     if html:
         email.attach_alternative(html, "text/html")
-    if provider_options:
-        email.esp_extra = provider_options  # type: ignore[attr-defined]  # anymail reads it from any email
     return email
 
 

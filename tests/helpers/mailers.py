@@ -11,7 +11,7 @@ def use_email_url(settings, url: str, *, timeout: float | None = None) -> None:
     if timeout is not None:
         settings.MAIL_TIMEOUT = timedelta(seconds=timeout)
     found = email_url.read(url, timeout=settings.MAIL_TIMEOUT.total_seconds())
-    settings.ANYMAIL, settings.DIGEST_OPTIONS = found.pop("ANYMAIL"), found.pop("DIGEST_OPTIONS")
+    settings.ANYMAIL = found.pop("ANYMAIL")
     _use(settings, found)
 
 

@@ -18,17 +18,20 @@ import structlog
 from allauth.account.models import EmailAddress
 from django.conf import settings
 from django.core.mail import EmailMultiAlternatives
+from django.db.models import QuerySet
 from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
 
 from jobs.email.assembly import assemble_email
 from jobs.email.message_ids import stable_message_id
+from jobs.email.provider import BREAKER
 from jobs.email.provider_errors import SenderRejectedError
 from jobs.email.transport import REFUSED, deliver
 from jobs.errors import AwayError, PermanentError
 from jobs.lib.unique_names import unique_name
 from jobs.messages import Message
+from jobs.models import Breaker, Incident
 from jobs.outbox import publish
 from security.encryption import UnreadableError, unseal
 from winecellar.accounts import mailboxes
@@ -79,6 +82,18 @@ def check(message: Message) -> None:
 
 def is_confirmed(address: str) -> bool:
     return bool(EmailAddress.objects.filter(email=address.lower(), verified=True).exists())
+
+
+def select_outages() -> QuerySet[Any]:
+    """Selects the signs that no email leaves: an open circuit breaker, and the alarm about the provider."""
+    breakers = Breaker.objects.filter(name=BREAKER, opened_at__isnull=False)
+    alarms = Incident.objects.filter(alarm="provider-away", subject=BREAKER, opened_at__isnull=False, closed_at=None)
+    return breakers.order_by().values("name").union(alarms.order_by().values("subject"))
+
+
+def is_provider_away() -> bool:
+    """Returns whether we know that emails wait. That is the same for every address."""
+    return bool(settings.EMAIL_URL) and select_outages().exists()
 
 
 def prepare(messages: Sequence[Message]) -> list[OutgoingEmail | None]:

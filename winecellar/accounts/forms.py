@@ -32,6 +32,7 @@ from winecellar.accounts.models import User
 MAX_PASSWORD_LENGTH = 4_096
 MAX_ADDRESS_LENGTH = 254  # RFC 5321, and the column
 MAX_CODE_LENGTH = 20
+SIGNED_UP_AS = "signed_up_as"  # the session's key for the account whose password this browser has chosen
 
 
 def address_field(autocomplete: str = "email", label: str = "Email") -> forms.EmailField:
@@ -108,7 +109,9 @@ class SignUpForm(SignupForm):
         return super().try_save(request)
 
     def save(self, request: HttpRequest) -> User:
-        return User.objects.create_user(self.cleaned_data["email"], self.cleaned_data["password1"])
+        user = User.objects.create_user(self.cleaned_data["email"], self.cleaned_data["password1"])
+        request.session[SIGNED_UP_AS] = user.reference
+        return user
 
 
 class AddressForm(AddEmailForm):

@@ -13,7 +13,7 @@ MESSAGES = {
     "account/messages/email_deleted.txt": "We cancelled the change to {email}.",
     "account/messages/logged_out.txt": "You’re signed out.",
     "account/messages/password_changed.txt": "Your password was changed. You’re signed out on all other devices.",
-    "mfa/messages/totp_activated.txt": "Two-step sign-in is on. Save your recovery codes in case you lose your phone.",
+    "mfa/messages/totp_activated.txt": "Two-step sign-in is on.",
     "mfa/messages/totp_deactivated.txt": "Two-step sign-in is off.",
     "mfa/messages/recovery_codes_generated.txt": "You have new recovery codes. Save them somewhere safe.",
 }
@@ -38,6 +38,11 @@ SECOND_FACTOR_ERRORS = {
 
 LINK_SENT = "We sent a link to {email}. Click it to confirm the address."
 LINK_SENT_BEFORE = "We just sent a link to {email}. Check your spam folder, or try again in a few minutes."
+LINK_DELAYED = "Our emails are delayed at the moment. We’ll send the link to {email} as soon as we can."
+SIGN_UP_ELSEWHERE_ENDED = (
+    "A password was chosen for this address in another browser. For your security, it no longer works. "
+    "You can set a new one under Account."
+)
 LINK_NOT_SENT = "This site can’t send emails yet. Ask the person who runs it for the link that confirms {email}."
 SIGNED_OUT_NOTHING_SAVED = "Nothing was saved, because you are not signed in. Sign in and try again."
 SIGN_IN_TO_CHANGE_ADDRESS = "Sign in to confirm your new email address."

@@ -60,6 +60,12 @@ class User(AbstractBaseUser, PermissionsMixin):
         max_length=3, blank=True, db_default="", default="", help_text="Of prices on pages. Empty: the time zone's."
     )
     random_id = models.UUIDField(null=True, default=uuid4, editable=False)  # null in accounts older than the column
+    address_changes = models.BigIntegerField(
+        default=0,
+        db_default=0,
+        editable=False,
+        help_text="Each change ends the unsubscribe links that were sent before.",
+    )
     country = models.CharField(
         max_length=2,
         blank=True,

@@ -28,6 +28,7 @@ from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods, require_safe
 
 from winecellar.accounts import callbacks, labels, personal_data
+from winecellar.accounts.emails import is_provider_away
 from winecellar.accounts.forms import EraseForm
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
@@ -96,7 +97,14 @@ class SetPasswordView(PasswordResetFromKeyView):
         with transaction.atomic():
             response: HttpResponseBase = super().form_valid(form)
             callbacks.pause_channels(user_id=self.reset_user.pk, now=timezone.now())
+            self._confirm_new_account()
         return response
+
+    def _confirm_new_account(self) -> None:
+        """Confirms the address that has got the link, since the new password would not work before that."""
+        address = EmailAddress.objects.filter(user=self.reset_user, primary=True, verified=False).first()
+        if address and settings.EMAIL_URL and self.reset_user.last_login is None:
+            get_adapter().confirm_email(self.request, address)
 
     def render_to_response(self, context: dict[str, Any], **options: Any) -> Any:
         if context.get("token_fail"):
@@ -170,7 +178,11 @@ def _requested_address(user: Any) -> EmailAddress | None:
 
 def _show_link_message(request: HttpRequest, address: EmailAddress, *, is_sent: bool) -> None:
     text = labels.LINK_SENT if is_sent else labels.LINK_SENT_BEFORE
-    messages.info(request, (text if settings.EMAIL_URL else labels.LINK_NOT_SENT).format(email=address.email))
+    if not settings.EMAIL_URL:
+        text = labels.LINK_NOT_SENT
+    elif is_provider_away():
+        text = labels.LINK_DELAYED
+    messages.info(request, text.format(email=address.email))
 
 
 @reauthentication_required(app="allauth.account")  # type: ignore[untyped-decorator]

@@ -122,7 +122,7 @@ RULES = (
         "Workers only read the columns that emails and valuations need.",
         # Adding an alert locks the row, which requires the right to update some column.
         worker="SELECT (id, email, name, is_active, time_zone, currency, country, region, random_id,"
-        " includes_untaxed), UPDATE (currency)",
+        " includes_untaxed, address_changes), UPDATE (currency)",
     ),
     TableRule(
         "django_admin_log",

@@ -28,7 +28,7 @@ from alerts import labels
 from alerts import services as alerts
 from alerts.models import Alert, PendingAlert
 from alerts.views.forms import AlertForm, BaseAlertForm
-from alerts.views.promises import confirm_creation, describe_promise, interval_of_alert
+from alerts.views.promises import confirm_creation, describe_promise, find_outlook, interval_of_alert
 from alerts.views.search_form import SearchAlertForm
 from alerts.views.searches import render_search_form
 from pricing.models import Wine
@@ -41,7 +41,7 @@ from winecellar.accounts import labels as account_labels
 from winecellar.accounts import mailboxes
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import compose
-from winecellar.accounts.forms import address_field
+from winecellar.accounts.forms import SIGNED_UP_AS, address_field
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
 from winecellar.cellars.household.personal_data import stop_sharing
@@ -136,7 +136,7 @@ def activate_alert(request: HttpRequest, key: str) -> HttpResponse:
     if _signs_in_by_link(alert.user) and (not is_for_another or "switch" in request.POST):
         login(request, alert.user, backend=settings.AUTHENTICATION_BACKENDS[0])
     if request.user.pk != alert.user_id:
-        promise = describe_promise(user_id=alert.user_id, interval=interval_of_alert(alert))
+        promise = describe_promise(find_outlook(alert.user_id), interval_of_alert(alert))
         return render(request, "alerts/activate.html", context | {"alert": alert, "promise": promise})
     messages.success(request, confirm_creation(alert, confirmed=True))
     return redirect("alert", pk=alert.pk)
@@ -187,7 +187,8 @@ def _confirmed_user(request: HttpRequest, pending: PendingAlert) -> User:
     """Returns the account of the address, which the person has just shown to be theirs.
 
     Anybody could have signed up with the address before, and would still know the password. So an account that was not
-    confirmed loses its password, unless the person is signed in to it, and its household as after a password reset.
+    confirmed loses its password, unless this browser has chosen it or is signed in to it, and its household as after a
+    password reset.
     """
     user = User.objects.filter(email=pending.email).first()
     if user is None and not settings.SIGN_UP_OPEN:
@@ -199,6 +200,9 @@ def _confirmed_user(request: HttpRequest, pending: PendingAlert) -> User:
             stop_sharing(user_id=user.pk, now=timezone.now())
         get_adapter(request).confirm_email(request, EmailAddress.objects.get(user=user, primary=True))
         del user.address_is_confirmed  # cached
-        if request.user.pk != user.pk:
+        is_own_password = request.user.pk == user.pk or request.session.get(SIGNED_UP_AS) == user.reference
+        if not is_own_password:
+            if user.has_usable_password():
+                messages.info(request, account_labels.SIGN_UP_ELSEWHERE_ENDED)
             accounts.set_password(user=user, password=None)
     return user

@@ -46,6 +46,7 @@ class SentAlert:
     title: str = ""  # the shop's
     reason: str = ""  # of a line without a target, such as “back in stock”
     history: str = ""  # “usually $52.00; lowest $38.00 in March”. Both are stored in the default format
+    shop_url: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,6 +204,7 @@ def to_json(week: Week) -> dict[str, Any]:
     stored["fired_titles"] = [line.pop("title") for line in stored["fired"]]
     stored["fired_reasons"] = [line.pop("reason") for line in stored["fired"]]
     stored["fired_histories"] = [line.pop("history") for line in stored["fired"]]
+    stored["fired_shop_urls"] = [line.pop("shop_url") for line in stored["fired"]]
     if stored["cellar"]:
         stored["by_prices"] = stored["cellar"].pop("by_prices")
     return stored
@@ -228,9 +230,10 @@ def from_json(stored: dict[str, Any]) -> Week:
     titles = stored.get("fired_titles") or [by_alert.get(str(entry["alert_id"]), "") for entry in entries]
     reasons = stored.get("fired_reasons") or [""] * len(entries)
     histories = stored.get("fired_histories") or [""] * len(entries)
+    shop_urls = stored.get("fired_shop_urls") or [""] * len(entries)
     fired = [
-        load(entry) | {"title": title, "reason": reason, "history": history}
-        for entry, title, reason, history in zip(entries, titles, reasons, histories, strict=True)
+        load(entry) | {"title": title, "reason": reason, "history": history, "shop_url": shop_url}
+        for entry, title, reason, history, shop_url in zip(entries, titles, reasons, histories, shop_urls, strict=True)
     ]
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],

@@ -22,11 +22,20 @@ from django.utils import timezone
 from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import WeeksNews, find_own_news
+from alerts.deliver.digest.parts import find_wanted_parts
 from alerts.deliver.digest.refresh import COLLECTED, FiredAlerts, find_alerts_drops, find_close, load_fired_alerts
 from alerts.deliver.digest.surplus import Fenced, is_earlier_surplus, is_fresh_surplus, settle_surplus
-from alerts.eligibility import gets_alert_emails, gets_digests, is_on, is_unexpired
+from alerts.eligibility import (
+    EmailRoute,
+    gets_alert_emails,
+    gets_digests,
+    gets_monday_email,
+    has_route,
+    is_on,
+    is_unexpired,
+)
 from alerts.events import SEND_DIGEST_EMAIL
-from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
+from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.messages import NewMessage
 from jobs.models import JobRun
 from jobs.outbox import publish
@@ -67,7 +76,7 @@ def make_digests(
     people = get_user_model().objects.order_by("pk")
     with fenced():
         week, _ = DigestWeek.objects.get_or_create(monday=monday)
-    readers = people.filter(gets_digests(), pk__gt=week.done_to)
+    readers = people.filter(gets_monday_email(), gets_alert_emails(), pk__gt=week.done_to)
     settle_surplus(_select_notifications(slot).filter(alert__user__in=readers), fenced)
     done, total, created = people.filter(pk__lte=week.done_to).count(), people.count(), 0
     while True:
@@ -79,7 +88,7 @@ def make_digests(
                 return created
             chunk = _shorten(chunk, _select_alerts(now), owner="user")
             chunk = _shorten(chunk, _select_notifications(slot), owner="alert__user")
-            users = list(people.filter(gets_digests(), pk__in=chunk).values_list("pk", flat=True))
+            users = list(people.filter(gets_monday_email(), pk__in=chunk).values_list("pk", flat=True))
             own_news = find_own_news(users, max_wines=ROWS_AT_ONCE, slot=slot)
             if len(own_news) < len(users):
                 users = list(own_news)
@@ -135,13 +144,15 @@ def _create_digests(
     drops = find_alerts_drops(first_of_wine.values(), offers, since=slot - WEEK, now=slot)
     # The last news of an expired alert comes in one summary, also if a daily one has only counted it.
     is_over = is_earlier_surplus(now) & ~is_unexpired(now, "alert")
-    notifications = _select_notifications(slot).filter(alert__user__in=user_ids).exclude(is_over)
+    parts = find_wanted_parts(user_ids)
+    with_alerts = [pk for pk in user_ids if parts[pk].has_alerts]
+    notifications = _select_notifications(slot).filter(alert__user__in=with_alerts).exclude(is_over)
     fired, values = load_fired_alerts(notifications, now=now), cellar_values(user_ids, on=monday)
     weeks = {
         pk: _make_content(alerts[pk], offers, drops, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk))
         for pk in user_ids
     }
-    weeks = {pk: news.add_to(week, pk) for pk, week in weeks.items()}
+    weeks = {pk: parts[pk].limit(news.add_to(week, pk)) for pk, week in weeks.items()}
     digests = Digest.objects.bulk_create(
         Digest(user_id=user_id, monday=monday, facts=content.to_json(week), created_at=now)
         for user_id, week in weeks.items()
@@ -157,9 +168,8 @@ def run_daily(run: Run) -> None:
     Their own time zones decide which day it is. On Mondays the weekly digest has the alerts of those who get it.
     People who have changed to immediate emails get a last summary, if news was still waiting for one.
     """
-    frequencies = [EmailPreference.Frequency.DAILY, EmailPreference.Frequency.IMMEDIATE]
     with_news = get_user_model().objects.filter(pk__in=_select_waiting(timezone.now()).values("alert__user"))
-    daily = with_news.filter(gets_alert_emails(), email_preference__frequency__in=frequencies)
+    daily = with_news.filter(has_route(EmailRoute.DAILY) | has_route(EmailRoute.IMMEDIATE))
     completed = JobRun.objects.filter(job=run.job, outcome=SlotOutcome.RAN, scheduled_for__lt=run.scheduled_for)
     previous_slot = completed.aggregate(last=Max("scheduled_for"))["last"]
     zones: dict[date, list[str]] = defaultdict(list)

@@ -21,11 +21,12 @@ from django.utils import timezone
 
 from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.digest import content
+from alerts.deliver.digest.parts import find_wanted_parts
 from alerts.deliver.digest.refresh import refresh_digests
 from alerts.deliver.digest.subjects import daily_subject, weekly_subject
 from alerts.deliver.email.handler import settle
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
-from alerts.eligibility import gets_alert_emails, gets_digests, with_owner
+from alerts.eligibility import gets_alert_emails, gets_monday_email, with_owner
 from alerts.models import Digest, Notification
 from jobs.email.assembly import assemble_email
 from jobs.email.message_ids import stable_message_id
@@ -41,14 +42,17 @@ def check(message: Message) -> None:
 def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     """Returns the email for each command, or None if it is no longer wanted or already sent."""
     ids = [message.number("digest_id") for message in messages]
-    wanted = Q(gets_digests("user"), days=7) | Q(gets_alert_emails("user"), days=1)
+    wanted = Q(gets_monday_email("user"), days=7) | Q(gets_alert_emails("user"), days=1)
     queued = list(with_owner(Digest.objects.filter(wanted, pk__in=ids, state=Digest.State.QUEUED), "user"))
+    parts = find_wanted_parts({digest.user_id for digest in queued})
     digests = [digest for digest in queued if digest.open_attempts]  # one may have arrived, so it stays the same
-    digests += refresh_digests([digest for digest in queued if not digest.open_attempts], now=timezone.now())
+    digests += refresh_digests([digest for digest in queued if not digest.open_attempts], parts, now=timezone.now())
     begin_attempts(digests)
     _collected(digests).update(open_attempts=F("open_attempts") + 1)
-    by_id = {digest.pk: digest for digest in digests}
-    return [compose(by_id[pk]) if pk in by_id else None for pk in ids]
+    emails = {
+        digest.pk: compose(digest, has_only_alerts=not parts[digest.user_id].has_weekly_summary) for digest in digests
+    }
+    return [emails.get(pk) for pk in ids]
 
 
 def on_failure(message: Message) -> None:
@@ -75,10 +79,10 @@ def _collected(digests: Iterable[Digest]) -> QuerySet[Notification]:
     return Notification.objects.filter(pk__in=ids, state=Notification.State.COLLECTED)
 
 
-def compose(digest: Digest) -> EmailMultiAlternatives:
+def compose(digest: Digest, *, has_only_alerts: bool = False) -> EmailMultiAlternatives:
     """Returns the email. The digest's user must be loaded."""
     week, is_daily = content.from_json(digest.facts), digest.days == 1
-    stop_url = unsubscribe_url(request_for(Scope.ALERTS if is_daily else Scope.DIGEST, digest.user))
+    stop_url = unsubscribe_url(request_for(Scope.ALERTS if is_daily or has_only_alerts else Scope.DIGEST, digest.user))
     context: dict[str, Any] = {
         "week": week,
         "is_daily": is_daily,
@@ -100,5 +104,4 @@ def compose(digest: Digest) -> EmailMultiAlternatives:
         text=text,
         html=html,
         unsubscribe_url=stop_url,
-        provider_options=settings.DIGEST_OPTIONS,
     )

@@ -18,10 +18,11 @@ from django.db.models import Q, QuerySet
 from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content, surplus
 from alerts.deliver.digest.news import CurrentNews
+from alerts.deliver.digest.parts import WantedParts
 from alerts.deliver.price_check import check_prices, find_met, withdraw_unwanted
 from alerts.deliver.same_offers import ReportedOffer, offer_of
 from alerts.eligibility import is_on, is_still_wanted
-from alerts.labels import chosen_price, describe_shop, name_with_size, price_history
+from alerts.labels import chosen_price, describe_shop, name_with_size, price_history, shop_url
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import find_drops, is_reduced
 from pricing.money.conversion import original_of
@@ -110,17 +111,18 @@ def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAler
         title=row.facts.title,
         reason=row.reason if row.target is None and row.new_price == decided_price else "",
         history=history,
+        shop_url=shop_url(row),
     )
 
 
-def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]:
-    """Returns the digests that still have news, with current prices. Deletes the others.
+def refresh_digests(digests: Sequence[Digest], parts: Mapping[int, WantedParts], *, now: datetime) -> list[Digest]:
+    """Returns the digests that still have news, with current prices and only the wanted `parts`. Deletes the others.
 
     Makes the same number of queries however many there are, unless they lack usual prices. The value of a cellar is
     that of its last night.
     """
-    weeks = {digest.pk: content.from_json(digest.facts) for digest in digests}
     user_ids = {digest.user_id for digest in digests}
+    weeks = {digest.pk: parts[digest.user_id].limit(content.from_json(digest.facts)) for digest in digests}
     fired = load_fired_alerts(_select_notifications(weeks.values()), now=now)
     today = _load_today(weeks.values(), user_ids, now)
 

@@ -19,12 +19,14 @@ from django.core.mail import EmailMultiAlternatives
 from django.db.models import QuerySet
 from django.utils import timezone
 
+from alerts import labels
 from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.email import suppressions
 from alerts.deliver.email.compose import compose
+from alerts.deliver.email.counted_wines import find_counted_wines_again
 from alerts.deliver.email.found_wines import compose_found_wines, count_wines
 from alerts.deliver.price_check import check_prices, withdraw_unwanted
-from alerts.eligibility import gets_alert_emails, gets_summaries, is_wanted_at_once, with_owner
+from alerts.eligibility import EmailRoute, gets_alert_emails, gets_summaries, has_route, is_wanted_at_once, with_owner
 from alerts.models import Digest, Notification, Suppression
 from jobs.email.transport import REFUSED, SENT
 from jobs.errors import PermanentError
@@ -58,7 +60,7 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
 def _load_wanted(ids: Sequence[int], now: datetime) -> dict[int, Notification]:
     """Returns the notifications whose alert is still on, and whose owner still gets an email for each."""
     wanted = Notification.objects.filter(
-        is_wanted_at_once(now), gets_alert_emails("alert__user"), ~gets_summaries("alert__user"), pk__in=ids
+        is_wanted_at_once(now), has_route(EmailRoute.IMMEDIATE, "alert__user"), pk__in=ids
     )
     return _load(wanted)
 
@@ -113,9 +115,11 @@ def on_failure(message: Message) -> None:
 def record(results: Sequence[tuple[Message, str | None]]) -> None:
     """Saves which notifications were sent, refused, left for a summary, or no longer wanted."""
     results_by_ids = [(notification_ids(message), result) for message, result in results]
+    find_counted_wines_again([ids for ids, _ in results_by_ids])
     unsent = _ids_with_result(results_by_ids, None)
     if unsent:
         _leave_for_summaries(unsent)
+        _note_why_not_emailed(unsent)
     settle(Notification, "alert__user__email", results_by_ids)
 
 
@@ -126,6 +130,14 @@ def _leave_for_summaries(unsent: Sequence[int]) -> None:
     collected = queued.filter(gets_alert_emails("alert__user"), gets_summaries("alert__user"))
     ids = list(collected.values_list("pk", flat=True))
     Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, settled_at=now)
+
+
+def _note_why_not_emailed(unsent: Sequence[int]) -> None:
+    """Lets the history say so if the reason is the owner's setting or address, and not the alert."""
+    queued = Notification.objects.filter(pk__in=unsent, state=State.QUEUED)
+    for route, reason in labels.NOT_EMAILED_BECAUSE.items():
+        ids = list(queued.filter(has_route(route, "alert__user")).values_list("pk", flat=True))
+        Notification.objects.filter(pk__in=ids).update(unsent_reason=reason)
 
 
 def settle(

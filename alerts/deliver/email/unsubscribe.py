@@ -1,7 +1,8 @@
 """Signs and reads unsubscribe links, and turns emails off and on.
 
 A link is signed, so that nobody has to sign in. The same request always gives the same link, so that every attempt to
-send an email has the same bytes. A link contains no address, and works as long as the email is kept.
+send an email has the same bytes. A link contains no address, and works until the account's address changes:
+it counts the changes before it, if there were any.
 
 After a restore, another account or alert can get the numbers in a link. So it also has a stamp of its own rows.
 Links without one work too; a migration of accounts keeps their numbers from being used again.
@@ -29,7 +30,9 @@ from security.encryption import UnreadableError, reseal, seal, unseal
 from security.signed_links import LinkSigner, fallback_keys
 
 log = structlog.get_logger(__name__)
-TOKEN = re.compile(r"(?:(alert)-(\d{1,18})-(\d{1,18})|(alerts|digest)-(\d{1,18}))(?:_([0-9a-f]+))?", re.ASCII)
+TOKEN = re.compile(
+    r"(?:(alert)-(\d{1,18})-(\d{1,18})|(alerts|digest)-(\d{1,18}))(?:_([0-9a-f]+))?(?:_n(\d{1,9}))?", re.ASCII
+)
 
 
 class Scope(StrEnum):
@@ -52,6 +55,7 @@ class UnsubscribeRequest:
     user_id: int
     alert_id: int | None = None
     stamp: str | None = field(default=None, compare=False)
+    address_changes: int = field(default=0, compare=False)
 
     def __post_init__(self) -> None:
         assert (self.alert_id is not None) is (self.scope is Scope.ALERT)
@@ -68,15 +72,29 @@ class EmailPreferenceStatus:
 def request_for(scope: Scope, user: Any, alert: Alert | None = None) -> UnsubscribeRequest:
     """Returns the request for a link, whose token then needs no query."""
     if alert is not None:
-        return UnsubscribeRequest(scope, user.pk, alert.pk, stamp=unique_name(alert.pk, alert.created_at))
-    return UnsubscribeRequest(scope, user.pk, stamp=user.random_id.hex if user.random_id else "")
+        return UnsubscribeRequest(
+            scope,
+            user.pk,
+            alert.pk,
+            stamp=unique_name(alert.pk, alert.created_at),
+            address_changes=user.address_changes,
+        )
+    return UnsubscribeRequest(
+        scope, user.pk, stamp=user.random_id.hex if user.random_id else "", address_changes=user.address_changes
+    )
 
 
 def make_token(request: UnsubscribeRequest) -> str:
     """Returns a signed token such as `alert-12-345_STAMP.…`. It never expires, since emails are kept for years."""
     parts = [request.scope.value, request.user_id] + ([] if request.alert_id is None else [request.alert_id])
-    stamp = _current_stamp(request) if request.stamp is None else request.stamp
-    return SIGNER.sign("-".join(map(str, parts)) + (f"_{stamp}" if stamp else ""))
+    if request.stamp is None:
+        request = _current_request(request) or request
+    text = "-".join(map(str, parts))
+    if request.stamp:
+        text += f"_{request.stamp}"
+    if request.address_changes:
+        text += f"_n{request.address_changes}"
+    return SIGNER.sign(text)
 
 
 def read_token(token: str) -> UnsubscribeRequest | None:
@@ -84,22 +102,29 @@ def read_token(token: str) -> UnsubscribeRequest | None:
     found = TOKEN.fullmatch(SIGNER.read(token) or "")
     if found is None:
         return None
+    stamp, address_changes = found[6] or "", int(found[7] or 0)
     if found[1]:
-        return UnsubscribeRequest(Scope.ALERT, int(found[2]), int(found[3]), stamp=found[6] or "")
-    return UnsubscribeRequest(Scope(found[4]), int(found[5]), stamp=found[6] or "")
+        return UnsubscribeRequest(Scope.ALERT, int(found[2]), int(found[3]), stamp, address_changes)
+    return UnsubscribeRequest(Scope(found[4]), int(found[5]), None, stamp, address_changes)
 
 
 def is_outdated(request: UnsubscribeRequest) -> bool:
     """Returns whether a link's stamp shows that the account or alert that it was made for is gone."""
-    return bool(request.stamp) and request.stamp != _current_stamp(request)
+    current = _current_request(request)
+    return bool(request.stamp) and (current is None or request.stamp != current.stamp)
 
 
-def _current_stamp(request: UnsubscribeRequest) -> str | None:
-    user = get_user_model().objects.filter(pk=request.user_id).only("random_id").first()
+def is_of_former_address(request: UnsubscribeRequest) -> bool:
+    """Returns whether the account's address has changed since a link was sent."""
+    return get_user_model().objects.filter(pk=request.user_id, address_changes__gt=request.address_changes).exists()
+
+
+def _current_request(request: UnsubscribeRequest) -> UnsubscribeRequest | None:
+    user = get_user_model().objects.filter(pk=request.user_id).only("random_id", "address_changes").first()
     alert = None if request.alert_id is None else Alert.objects.filter(pk=request.alert_id).first()
     if user is None or (request.scope is Scope.ALERT and alert is None):
         return None
-    return request_for(request.scope, user, alert).stamp
+    return request_for(request.scope, user, alert)
 
 
 def _load_old_keys() -> list[bytes]:

@@ -16,14 +16,13 @@ def test_a_plain_email_has_the_sender_its_id_and_the_mark_of_an_automatic_one(se
     assert email.extra_headers == {"Message-ID": "<1@cellar.example>", "Auto-Submitted": "auto-generated"}
 
 
-def test_the_html_the_link_to_unsubscribe_and_the_options_reach_the_provider() -> None:
+def test_the_html_and_the_link_to_unsubscribe_reach_the_provider() -> None:
     email = assemble_email(
         **PLAIN,
         html="<p>Text</p>",
         unsubscribe_url="https://cellar.example/stop",
-        provider_options={"MessageStream": "weekly"},
     )
     payload = EmailBackend(server_token="token").build_message_payload(email, {})
     sent = json.loads(payload.serialize_data())
-    assert (sent["HtmlBody"], sent["MessageStream"]) == ("<p>Text</p>", "weekly")
+    assert sent["HtmlBody"] == "<p>Text</p>"
     assert {"Name": "List-Unsubscribe", "Value": "<https://cellar.example/stop>"} in sent["Headers"]

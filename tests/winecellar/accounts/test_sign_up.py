@@ -1,5 +1,6 @@
 """Signing up and confirming the address."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -8,6 +9,7 @@ from allauth.account.models import EmailAddress
 from django.contrib.auth import hashers
 from django.core import mail, signing
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
 from alerts import labels
@@ -205,13 +207,62 @@ def test_an_account_and_its_email_are_committed_together(monkeypatch: pytest.Mon
 # --- Before the address is confirmed -----------------------------------------------------------------------------
 
 
+def sign_in(email: str = DORA, password: str = "claret-and-port") -> Any:
+    return Client().post("/sign-in", {"login": email, "password": password})
+
+
+@pytest.mark.slow
+def test_signing_up_and_then_in_does_not_tell_who_has_an_account(alice: User) -> None:
+    answers = []
+    for email in (alice.email, DORA):
+        sign_up(Client(), email)
+        answers.append([(each.status_code, page(each).words) for each in [sign_in(email) for _ in range(7)]])
+    assert answers[0] == answers[1]
+    assert "Wrong email or password." in answers[0][0][1]
+    assert "Too many failed attempts" in answers[0][-1][1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", ["confirmed", "signed in before", "no provider", "reset"])
+def test_the_password_of_a_new_account_comes_to_work(way: str, settings: Any) -> None:
+    sign_up(Client())
+    (message,) = mails()
+    if way == "confirmed":
+        Client().post(link_in(message))
+    elif way == "signed in before":
+        User.objects.update(last_login=timezone.now())
+    elif way == "no provider":
+        settings.EMAIL_URL = ""
+    else:
+        browser = Client()
+        browser.post("/new-password", {"email": DORA})
+        (reset,) = mails()
+        browser.post(browser.get(link_in(reset)).url, {"password1": "claret-and-port"})
+    assert sign_in().status_code == 302
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_same_browser", [True, False])
+def test_activating_an_alert_ends_only_a_password_from_another_browser_and_says_so(is_same_browser: bool) -> None:
+    wine()
+    browser = Client()
+    sign_up(browser if is_same_browser else Client())
+    mails()
+    browser.post(reverse("visitor-alert", args=["wn_4417"]), {"target": "160", "email": DORA})
+    (message,) = mails()
+    activated = browser.post(re.search(r"https?://[^/\s]+(/\S+)", str(message.body))[1], follow=True)
+    assert Alert.objects.exists()
+    assert ("it no longer works" in page(activated).words) is not is_same_browser
+    assert (sign_in().status_code == 302) is is_same_browser
+
+
 @pytest.mark.slow
 def test_alerts_wait_until_the_address_is_confirmed(stranger: Client) -> None:
     wine()
     price("150.00")
     sign_up(stranger)
     (message,) = mails()
-    stranger.post("/sign-in", {"login": DORA, "password": "claret-and-port"})
+    stranger.force_login(User.objects.get())
     response = stranger.post("/wines/wn_4417", {"target": "160"}, follow=True)
     words, chip = page(response).words, f">{labels.UNCONFIRMED}</span>"
     assert "Alert created. Confirm your email address to activate it." in words

@@ -1,0 +1,191 @@
+"""What the pages say of emails, currencies, channels and Undo is what happens."""
+
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+
+import pytest
+from django.core import mail
+from django.test import Client
+from django.utils import timezone
+
+from alerts import services
+from alerts.cover.found import list_found
+from alerts.deliver.channels import services as channels
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, request_for, unsubscribe_url
+from alerts.models import Alert, AlertMatch, ChannelDelivery, EmailPreference, Notification, Suppression
+from alerts.saved_search import SavedSearch
+from jobs.models import Breaker, Incident
+from jobs.testing import run_pending
+from pricing.currencies.display_currency import latest_converter
+from pricing.money.conversion import CurrencyAmount
+from tests.helpers.cast import alert, person, price, wine
+from tests.helpers.pages.html import Page
+from winecellar.accounts import services as accounts
+
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
+IN_EUROS = {"time_zone": "UTC", "region": "US", "currency": "EUR", "country": "ZZ"}
+
+
+@pytest.fixture
+def alice():
+    client = Client()
+    client.force_login(person())
+    return client
+
+
+def words(response):
+    return Page(response.content.decode()).words.replace("\u00a0", " ")
+
+
+def euros(dollars):
+    return latest_converter().convert(CurrencyAmount(Decimal(dollars), "USD"), "EUR")
+
+
+def test_a_suppressed_address_is_promised_no_email(alice):
+    watched = alert("150")
+    Suppression.objects.create(user=person(), address=person().email, why="bounced", since=timezone.now())
+    for path in ("/alerts", f"/alerts/{watched.pk}"):
+        assert "We can’t email your address at the moment" in words(alice.get(path))
+
+
+def test_an_alert_that_was_not_emailed_says_so_and_why(alice):
+    watched = alert("160")
+    EmailPreference.objects.create(user=person(), alerts_off_at=timezone.now())
+    price("154.00")
+    run_pending()
+    shown = words(alice.get(f"/alerts/{watched.pk}"))
+    assert "at $154.00. It was not emailed." in shown
+    assert "Email not sent. You had turned off alert emails." in shown
+    assert "email you" not in shown
+
+
+@pytest.mark.parametrize("sign", ["breaker", "alarm"])
+def test_no_page_says_sent_while_no_email_leaves(alice, sign):
+    alert("150")
+    now = timezone.now()
+    assert "sent you a link" in words(Client().post("/new-password", {"email": "x@cellar.example"}, follow=True))
+    if sign == "breaker":
+        Breaker.objects.create(name="mail", opened_at=now, probe_at=now)
+    else:
+        times = dict.fromkeys(("since", "last_true_at", "opened_at"), now)
+        Incident.objects.create(alarm="provider-away", subject="mail", severity="page", summary="554", **times)
+
+    addresses = (person().email, "nobody@cellar.example")
+    known, unknown = (words(Client().post("/new-password", {"email": each}, follow=True)) for each in addresses)
+    assert known == unknown
+    assert "Your email is delayed" in known
+    visitor = Client().post("/sign-up", {"email": "new@cellar.example", "password1": "claret-and-port"}, follow=True)
+    assert "Your email is delayed" in words(visitor)
+    assert "Our emails are delayed" in words(alice.get("/alerts"))
+
+
+def test_links_end_with_their_address_and_later_ones_work():
+    without_stamp = unsubscribe_url(UnsubscribeRequest(Scope.ALERTS, person().pk, stamp=""))
+    user = person()
+    assert Client().get(without_stamp).status_code == 200
+    accounts.set_address(user=user, email="new@cellar.example")
+    assert Client().post(without_stamp).status_code == 410
+    assert not EmailPreference.objects.exists()
+    user.refresh_from_db()
+    Client().post(unsubscribe_url(request_for(Scope.ALERTS, user)))
+    assert EmailPreference.objects.get().alerts_off_at
+
+
+def test_all_alerts_follow_a_new_currency_once_and_their_history_keeps_its_own(alice):
+    met, paused, others = alert("160"), alert("100", state="paused"), alert("100", owner="bob")
+    request = services.AlertRequest(target=Decimal(90), search=SavedSearch("barolo", low=Decimal(30)))
+    search = services.create_alert(user=person(), wine=None, alert_request=request, now=timezone.now())
+    price("154.00")
+    run_pending()
+    saved = alice.post("/account/notifications/reader", IN_EUROS, follow=True)
+    assert "Your alerts keep their currency until you convert them" in words(saved)
+
+    assert "3 alerts converted to EUR." in words(alice.post("/alerts/convert", {"currency": "EUR"}, follow=True))
+    assert "nothing to convert" in words(alice.post("/alerts/convert", {"currency": "EUR"}, follow=True))
+    mail.outbox = []
+    run_pending()
+    for each in (met, paused, search, others):
+        each.refresh_from_db()
+    assert [(each.currency, each.target) for each in (met, paused, search, others)] == [
+        *(("EUR", euros(dollars)) for dollars in (160, 100, 90)),
+        ("USD", 100),
+    ]
+    assert (search.saved_search.low, paused.state) == (euros(30), "paused")
+    assert [f"below your €{euros(160)}" in email.subject for email in mail.outbox] == [True]
+    assert "€154.00" not in words(alice.get(f"/alerts/{met.pk}"))
+    assert alice.post("/alerts/convert", {"currency": "EUR", "alert": others.pk}).status_code == 404
+
+
+def test_an_alert_is_not_converted_if_it_would_repeat_another_or_lose_news(alice):
+    alert("100")
+    alert(str(euros(100)), currency="EUR")
+    alert(None, kind="back", recheck_at=timezone.now() + timedelta(hours=1))
+    assert "2 alerts were not converted" in words(alice.post("/alerts/convert", {"currency": "EUR"}, follow=True))
+    assert Alert.objects.filter(currency="USD").count() == 2
+
+
+@pytest.mark.parametrize(
+    ("typed", "currency", "saved"),
+    [
+        ("€135", "EUR", ("EUR", 135)),
+        ("119", "GBP", ("GBP", 119)),
+        ("150 EUR", "EUR", ("EUR", 150)),
+        ("150.00", "EUR", ("USD", 150)),  # the amount was left as it was
+        ("€135", "USD", ("USD", 150)),
+    ],
+)
+def test_an_edit_saves_an_amount_only_in_its_own_currency(alice, typed, currency, saved):
+    watched = alert("150")
+    alice.post(f"/alerts/{watched.pk}/edit", {"target": typed, "currency": currency})
+    watched.refresh_from_db()
+    assert (watched.currency, watched.target) == saved
+
+
+def test_a_last_day_stays_in_another_time_zone(alice):
+    alice.post("/account/notifications/reader", IN_EUROS | {"time_zone": "America/New_York"})
+    watched = alert("150", expires_at=datetime(2099, 1, 6, 5, tzinfo=UTC))
+    alice.post("/account/notifications/reader", IN_EUROS | {"time_zone": "Europe/Berlin"})
+    watched.refresh_from_db()
+    assert watched.expires_at == datetime(2099, 1, 5, 23, tzinfo=UTC)
+
+
+def test_restoring_an_alert_ends_the_offer_to_undo(alice):
+    watched = alert("150")
+    assert "Alert deleted. Undo" in words(alice.post(f"/alerts/{watched.pk}/delete", follow=True))
+    alice.post(f"/alerts/{watched.pk}/restore")
+    assert "Undo" not in words(alice.get("/alerts"))
+
+
+def test_channels_have_their_own_names_show_failures_and_ask_before_they_are_removed(alice):
+    now = timezone.now()
+    first, second = (channels.add_service(user_id=person().pk, address=f"ntfy://{each}", now=now) for each in "ab")
+    assert str(second) == f"{first} (2)"
+    assert "Failing" not in words(alice.get("/account/notifications"))
+
+    alert("160")
+    price("154.00")
+    run_pending("alert-matching")
+    ChannelDelivery.objects.filter(channel=first).update(tries=1, answer="The server answered 403.")
+    first.retry_at = now
+    first.save()
+    shown = words(alice.get(f"/account/notifications?remove={second.pk}"))
+    assert shown.count("Failing") == 1
+    assert "We could not deliver your last alert. The server answered 403." in shown
+    assert f"Remove {second}? You can’t undo this." in shown
+
+
+def test_found_wines_include_those_of_alerts_for_one_bottle_on_all_pages():
+    search = Alert.objects.create(user=person(), search={"text": "x"}, target=200, state="armed")
+    now = timezone.now()
+    for number in range(7):
+        bottle, at = wine(str(number), vintage=2000 + number), now - timedelta(hours=number)
+        if number in (0, 3, 4):
+            own = alert("160", state="fired", wine=bottle)
+            facts = {"new_price": 150, "merchant_name": "Shop", "occurred_at": at, "created_at": at}
+            Notification.objects.create(alert=own, event_id="e", **facts)
+        else:
+            AlertMatch.objects.create(alert=search, wine=bottle, state="fired", reported_at=at)
+
+    pages = [list_found(user_id=person().pk, page=page, size=2) for page in range(1, 6)]
+    assert [row.match.wine.vintage for rows, _ in pages for row in rows] == list(range(2000, 2007))
+    assert [has_more for _, has_more in pages] == [True, True, True, False, False]
