@@ -7,11 +7,13 @@ import os
 
 import pytest
 
+from alerts.models import Notification
+from pricing.offers.services import withdraw_offers
 from tests.helpers import soak
 from tests.helpers.alerts.person.drawing import DAY, HOUR, draw_history
 from tests.helpers.alerts.person.histories import PersonsHistory
 from tests.helpers.alerts.person.site import PersonsSite
-from tests.helpers.alerts.person.words import DAILY, EMAIL, IMMEDIATE, NEVER, PUSH, WAYS, WEBHOOK, WEEKLY
+from tests.helpers.alerts.person.words import DAILY, EMAIL, IMMEDIATE, MALBECS, NEVER, PUSH, WAYS, WEBHOOK, WEEKLY
 from tests.helpers.alerts.provider import provider
 from tests.helpers.alerts.reference import COOLDOWN
 from tests.helpers.alerts.simulation import SiteClock
@@ -138,7 +140,43 @@ KNOWN_CORNERS = {
         *[("set_away", (PUSH,)), ("send_list", {BAROLO: 4_500, "Barolo 2015": 4_400}), ("pause", BAROLO)],
         *[("set_away", ()), ("turn_on", BAROLO)],
     ],
-    "news waits for two weeks while the weekly summary is off": [
+    "weekly alerts without the weekly summary": [
+        *begin(WEEKLY),
+        *[("choose_emails", WEEKLY, False), REDUCE, ("read_pages",), ("wait", 7 * DAY)],
+    ],
+    "weekly alerts after leaving the weekly summary by its link": [
+        *begin(WEEKLY),
+        *[REDUCE, ("leave", "digest", False), ("wait", 7 * DAY)],
+    ],
+    "a Monday after unsubscribing from alerts": [
+        *begin(IMMEDIATE),
+        *[REDUCE, ("choose_emails", NEVER, True), ("read_pages",), ("wait", 7 * DAY)],
+    ],
+    "unsubscribing from alerts, and then from the rest": [
+        *begin(WEEKLY, PUSH),
+        *[REDUCE, ("leave", "alerts", True), ("wait", 7 * DAY)],
+    ],
+    "a return is held for six hours": [
+        *begin(IMMEDIATE),
+        *[REDUCE, RISE, REDUCE, ("read_pages",)],
+    ],
+    "a vintage's return is held for six hours": [
+        *begin(IMMEDIATE, any_vintage=True),
+        *[REDUCE, RISE, REDUCE, ("read_pages",)],
+    ],
+    "the former mailbox uses its links": [
+        *begin(IMMEDIATE),
+        *[("change_address",), REDUCE],
+    ],
+    "a change of currency while news waits for a summary": [
+        *begin(DAILY),
+        *[REDUCE, ("change_currency", BAROLO)],
+    ],
+    "Undo during a snooze": [
+        *begin(IMMEDIATE),
+        *[("snooze", BAROLO, DAY), ("regret", BAROLO, "resume"), ("regret", BAROLO, "pause"), REDUCE],
+    ],
+    "the weekly summary is off for two weeks": [
         *begin(WEEKLY),
         *[REDUCE, ("choose_emails", WEEKLY, False), ("wait", 14 * DAY), ("choose_emails", WEEKLY, True)],
         ("wait", 7 * DAY),
@@ -173,3 +211,20 @@ def test_a_return_comes_once_on_each_way_if_only_one_has_told_the_drop_before(
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + HISTORY_COUNT))
 def test_no_message_is_false_missed_or_repeated(history, seed):
     history.live(draw_history(seed))
+
+
+@pytest.mark.parametrize("target", [5_000, None])
+def test_wines_that_an_email_only_counted_are_reported_if_all_named_ones_sell_out(history, target):
+    history.live([*begin(IMMEDIATE)[:4], ("send_list", {MALBECS: 6_000}), ("age", 28 * DAY)])
+    history.take("create", "search", target, {"search": "malbec"})
+    history.take("set_away", (EMAIL,))
+    history.take("change", MALBECS, 4_500)
+    site, now = history.site, history.clock.now
+    named_ids = list(Notification.objects.values_list("vintage", flat=True))
+    withdraw_offers(merchant=site.shop, wine_ids=named_ids, at=now, why="sold out", now=now)
+
+    site.set_away(())
+    emails = site.take_messages() + site.take_messages()
+    others = [bottle.vintage for bottle in site.bottles[MALBECS] if bottle.pk not in named_ids]
+    assert len(others) == 2
+    assert [sorted(line.vintage for line in email.lines) for email in emails] == [others]

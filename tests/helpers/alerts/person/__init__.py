@@ -7,4 +7,5 @@ expected   what the manual lets the person expect, and the coincidences in which
 watches    what it remembers of each wine of an alert
 checks     compares messages with that
 site       does the steps on the real site, and reads its messages as their recipient does
+pages      reads the pages, and uses their settings, links and Undo
 """

@@ -3,7 +3,17 @@
 from collections import Counter
 
 from tests.helpers.alerts.person.watches import Watch
-from tests.helpers.alerts.person.words import DAILY, EMAIL, WEBHOOK, WEEKLY, Received, count_wines
+from tests.helpers.alerts.person.words import DAILY, EMAIL, NEVER, WEBHOOK, WEEKLY, Received, count_wines
+
+
+def check_wanted(messages: list[Received], *, frequency: str, wants_weekly: bool) -> None:
+    """No email comes after a page has said that it will not."""
+    for email in [message for message in messages if message.way == EMAIL]:
+        if frequency == NEVER:
+            assert not (email.lines or email.others or email.alerts), f"unwanted: alerts in {email}"
+        if email.kind == WEEKLY and not wants_weekly:
+            assert frequency == WEEKLY, f"unwanted: {email}"
+            assert not email.others, f"unwanted: more than alerts in {email}"
 
 
 def check_truth(message: Received, on: list[Watch], last_news: list[Watch], prices: dict[str, int | None]) -> None:

@@ -35,6 +35,11 @@ WEIGHTS = {
     **dict.fromkeys(TURNING_OFF, 1),
     "choose_emails": 2,
     "set_away": 2,
+    "leave": 1,
+    "change_address": 1,
+    "change_currency": 1,
+    "regret": 1,
+    "read_pages": 3,
 }
 
 
@@ -90,6 +95,10 @@ class _Drawing:
                 return [dice.choice(self.wines)]
             case "wait":
                 return [dice.choice([HOUR, 7 * HOUR, 7 * HOUR, DAY, DAY, 7 * DAY])]
+            case "leave":
+                return dice.choice(["alerts", "digest"]), dice.random() < 0.3
+            case "change_address" | "read_pages":
+                return []
             case "choose_emails":
                 return dice.choice([IMMEDIATE, IMMEDIATE, DAILY, DAILY, WEEKLY, NEVER]), dice.random() < 0.7
         return self._draw_action(name, dice.choice(self.alerts))
@@ -105,6 +114,8 @@ class _Drawing:
                 return alert, dice.choice(["any_vintage", "any_vintage", "has_similar"])
             case "tick":
                 return alert, self._draw_search()
+            case "regret":
+                return alert, dice.choice(["pause", "resume"])
             case "snooze":
                 return alert, dice.choice([DAY, 7 * DAY])
         return [alert]

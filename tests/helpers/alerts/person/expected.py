@@ -5,6 +5,7 @@
 3. News that nobody has heard outlasts a pause, a snooze, a deletion and the last day.
 4. After its last day, an alert is off. Only news that waits for a summary still comes.
 5. A new price or a new search lets an alert begin anew. A tick changes nothing about its other wines.
+6. The pages promise the emails that come, and say until when news is on hold. With alert emails off, no email has one.
 
 Where the manual leaves a choice, a message *may* come. The model then goes on from what the site has sent.
 
@@ -21,7 +22,7 @@ from collections import Counter
 from copy import copy
 from datetime import datetime
 
-from tests.helpers.alerts.person.checks import check_missed, check_repeats, check_truth
+from tests.helpers.alerts.person.checks import check_missed, check_repeats, check_truth, check_wanted
 from tests.helpers.alerts.person.watches import Unsent, Watch
 from tests.helpers.alerts.person.words import (
     DAILY,
@@ -185,8 +186,7 @@ class ExpectedPerson:
 
     def begin_summary(self, now: datetime) -> None:
         """It is 8 AM."""
-        has_weekly = self.wants_weekly and now.weekday() == 0
-        if self.frequency == NEVER or (self.frequency == WEEKLY and not has_weekly):
+        if self.frequency == NEVER or (self.frequency == WEEKLY and now.weekday() != 0):
             return
         for watch in self.watches:
             if watch.must_tell(EMAIL, now) and watch.unsent[EMAIL].is_collected:
@@ -195,6 +195,7 @@ class ExpectedPerson:
     def receive(self, messages: list[Received], now: datetime) -> None:
         """Checks all that has come since the workers last caught up."""
         self.seen.update(message.kind for message in messages)
+        check_wanted(messages, frequency=self.frequency, wants_weekly=self.wants_weekly)
         on = [watch for watch in self.watches if watch.alert.is_on(now)]
         last_news = [watch for watch in self.watches if watch.may_have_last_news(now)]
         prices = {wine: self.price(wine) for wine in VINTAGES}
@@ -214,6 +215,11 @@ class ExpectedPerson:
                 watch.is_only_counted = False
             self._hear(watch, {way: told[way][watch] for way in self.ways if watch in told[way]}, now)
             self._settle(watch, now)
+
+    def has_held_news(self, alert: PersonsAlert, now: datetime) -> bool:
+        """Returns whether it is certain that news has to wait, because the last alert is too recent."""
+        certain = [watch for watch in self._watches_by(alert) if not watch.doubt and not watch.unsent]
+        return alert.is_on(now) and any(watch.has_news and not watch.may_be_due(now) for watch in certain)
 
     def _list_allowed(self, way: str, now: datetime) -> list[Watch]:
         return [watch for watch in self.watches if watch.may_tell(way, now)]

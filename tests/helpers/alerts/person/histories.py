@@ -3,7 +3,7 @@
 from datetime import timedelta
 
 from tests.helpers.alerts.person.expected import ExpectedPerson
-from tests.helpers.alerts.person.words import OTHER_VINTAGE, PersonsAlert
+from tests.helpers.alerts.person.words import NEVER, OTHER_VINTAGE, PersonsAlert
 from tests.helpers.alerts.reference import WEEK, OfferChange
 
 STEP = timedelta(minutes=10)
@@ -190,7 +190,53 @@ class PersonsHistory:
 
     def choose_emails(self, frequency, wants_weekly):
         self.person.frequency, self.person.wants_weekly = frequency, wants_weekly
-        self.site.choose_emails(frequency, wants_weekly=wants_weekly)
+        self.site.pages.choose_emails(frequency, wants_weekly=wants_weekly)
+
+    def leave(self, scope, stops_the_rest):
+        """Unsubscribes from all alerts or from the weekly summary, by the link in an email."""
+        person = self.person
+        has_another = person.wants_weekly if scope == "alerts" else person.frequency != NEVER
+        names_another = self.site.pages.unsubscribe(scope, stops_the_rest=stops_the_rest)
+        assert names_another == has_another, "the page does not say which emails go on"
+        if scope == "alerts" or stops_the_rest:
+            person.frequency = NEVER
+        if scope == "digest" or stops_the_rest:
+            person.wants_weekly = False
+
+    def change_address(self):
+        self.site.pages.change_address()
+
+    def change_currency(self, name):
+        """Lets an alert follow to euros, and then gives it its price in dollars again, in which the model counts."""
+        if (alert := self._find_unexpired(name)) and alert.target:
+            words = self.site.pages.convert(name, "EUR")
+            assert "€" in words
+            assert f"€{alert.target / 100:.2f} or less" not in words, "dollars were taken for euros"
+            self.site.edit(alert)
+            self.person.begin(alert, self.clock.now)
+
+    def regret(self, name, action):
+        """Pauses or resumes an alert in My alerts, and clicks Undo at once."""
+        alert = self._find_unexpired(name)
+        if alert and not self.is_stalled:
+            is_off = not alert.is_on(self.clock.now)
+            before = self.site.pages.read_status(name)
+            self.site.pages.act_and_undo(name, action)
+            if is_off:
+                assert self.site.pages.read_status(name) == before, "Undo has not restored the alert"
+            if action == "pause" or is_off:
+                self.person.check(alert, self.clock.now)
+
+    def read_pages(self):
+        """The model demands the emails of its `frequency`, so the pages must promise these and no others."""
+        if self.is_stalled:
+            return
+        assert self.site.pages.read_promises() <= {self.person.frequency}, "the page promises other emails"
+        for name, alert in self.alerts.items():
+            if self.person.has_held_news(alert, self.clock.now):
+                status = self.site.pages.read_status(name)
+                assert "on hold until" in status, f"the page hides that news is held: {status}"
+                assert "within 5 minutes" not in status
 
     def _find(self, name):
         alert = self.alerts.get(name)

@@ -12,7 +12,6 @@ from uuid import uuid4
 from django.core import mail
 from django.db.models import Q
 from django.test import Client
-from django.urls import reverse
 
 from alerts import services
 from alerts.deliver.channels import apprise_services
@@ -28,6 +27,7 @@ from pricing.models import Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from security import safe_http
+from tests.helpers.alerts.person.pages import PersonsPages
 from tests.helpers.alerts.person.words import (
     DAILY,
     EMAIL,
@@ -57,6 +57,7 @@ class PersonsSite:
         self.clock, self.provider = clock, provider
         self.user, self.shop = person(), merchant()
         self.alerts, self.away, self.received = {}, set(), []
+        self.pages = PersonsPages(self.user, self.alerts)
         self.is_retry_due = False
         self.bottles = {name: _add_bottles(name) for name in VINTAGES}
         self.wines = {bottle: name for name, bottles in self.bottles.items() for bottle in bottles}
@@ -128,12 +129,6 @@ class PersonsSite:
 
     def restore(self, name):
         assert services.restore(user_id=self.user.pk, ids=[self.alerts[name].pk], now=self.clock.now)
-
-    def choose_emails(self, frequency, *, wants_weekly):
-        browser = Client()
-        browser.force_login(self.user)
-        choice = {"alerts": frequency, "digest": "1" if wants_weekly else ""}
-        assert browser.post(reverse("email-preferences"), choice).url == reverse("notification-settings")
 
     # --- What the other side does ---
 
@@ -207,6 +202,7 @@ class PersonsSite:
     # --- Reading ---
 
     def _read_email(self, email):
+        assert email.to == [self.user.email]
         alerts = {self._alert_name(int(number)) for number in ALERT_LINK.findall(email.body)}
         if email.body.startswith(("Daily summary", "Your week")):
             return self._read_summary(email.body, alerts)
