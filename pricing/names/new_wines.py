@@ -174,7 +174,7 @@ def _name_estate(title: str, group: list[Part]) -> str:
 def _find_origin(name: WineName) -> Place | None:
     """Returns the smallest place. The category decides between places that are far apart."""
     stated = {PLACES[place].country for place in name.origins - name.places}
-    # A place in the producer's name says nothing, as in Vega Sicilia, unless it is a kind of wine, such as Barbaresco.
+    # A place in the producer's name says nothing, as in Vega Sicilia, unless it is a kind of wine, such as Chablis.
     kinds_of_wine = {place for place in name.origins if PLACES[place].is_kind_of_wine}
     places = [PLACES[place] for place in sorted(name.origins - name.producer_places or kinds_of_wine)]
     places = [place for place in places if place.country in stated] or places

@@ -138,7 +138,7 @@ def test_an_account_without_a_password_is_signed_in_again() -> None:
 def test_an_unconfirmed_account_becomes_confirmed_and_its_creator_is_locked_out() -> None:
     intruder = Client()
     intruder.post("/sign-up", {"email": NORA, "password1": PASSWORD})
-    intruder.post("/sign-in", {"login": NORA, "password": PASSWORD})
+    intruder.force_login(User.objects.get())  # as before the site sent emails
     assert intruder.get("/alerts").status_code == 200
     assert not User.objects.get().address_is_confirmed
     mails()
@@ -192,7 +192,7 @@ def test_the_link_switches_the_account_only_if_asked_to(pressed: dict[str, str],
 def test_the_owner_of_an_address_does_not_inherit_a_delivery_address(how: str) -> None:
     first, nora = Client(), Client()
     first.post("/sign-up", {"email": NORA, "password1": PASSWORD})
-    first.post("/sign-in", {"login": NORA, "password": PASSWORD})
+    first.force_login(User.objects.get())  # as before the site sent emails
     confirmation = link_in(mail_to(NORA))
     User.objects.update(delivery_address={"city": "Dublin"})
     if how == "alert":

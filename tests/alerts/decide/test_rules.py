@@ -136,7 +136,7 @@ def result(*arguments, **fields):
         (MET, wine("100", origin=PriceOrigin.CORRECTION), (True, NOT_EMAILED)),
         (WAITING, wine("100", origin=PriceOrigin.CORRECTION), (True, EMAILED)),
         (MET, wine("100", origin=PriceOrigin.FIRST_IMPORT), (True, EMAILED)),
-        (WAITING, wine("100", origin=PriceOrigin.INDEX), (True, NOT_EMAILED)),
+        (WAITING, wine("100", origin=PriceOrigin.INDEX), (True, EMAILED)),
     ],
 )
 def test_decisions_with_a_price(kind, memory, situation, expected):

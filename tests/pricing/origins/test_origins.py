@@ -153,7 +153,7 @@ def test_the_tables_name_only_places_grapes_and_types_that_search_knows():
     ("producer", "title", "region", "expected"),
     [
         ("Vega Sicilia", "Vega Sicilia Valbuena 2017", "", "ribera del duero, not italy"),
-        ("Produttori del Barbaresco", "Produttori del Barbaresco 2017", "Barbaresco", "barbaresco, nebbiolo"),
+        ("Chablis Hollin", "Chablis Hollin 2017", "Chablis, Burgundy", "burgundy, chardonnay"),
         ("Hollin", "Hollin Sicilia Rosso 2017", "Sicily", "italy"),
     ],
 )

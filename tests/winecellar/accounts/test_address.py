@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 from allauth.account.models import EmailAddress
 from django.test import Client
+from django.utils import timezone
 
 from tests.helpers.accounts import PASSWORD, link_in, mail_to, mails, with_password
 from tests.helpers.cast import alert, person, price
@@ -79,6 +80,7 @@ def test_a_requested_change_can_be_canceled(alice: User, as_alice: Client) -> No
 
 def test_an_address_mistyped_at_sign_up_can_be_changed(stranger: Client) -> None:
     stranger.post("/sign-up", {"email": "dora@mistyped.example", "password1": PASSWORD})
+    User.objects.update(last_login=timezone.now())  # before the site sent emails
     stranger.post("/sign-in", {"login": "dora@mistyped.example", "password": PASSWORD})
     change_to(stranger, "dora@winecellar.example")
     link = {message.to[0]: link_in(message) for message in mails()}

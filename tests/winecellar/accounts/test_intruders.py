@@ -7,6 +7,7 @@ import pytest
 from allauth.account.models import EmailAddress
 from django.core import mail
 from django.test import Client
+from django.utils import timezone
 
 from alerts.models import AtomFeed, Channel
 from tests.helpers.accounts import PASSWORD, link_in, mails
@@ -132,6 +133,7 @@ def test_confirming_an_address_for_the_first_time_locks_out_who_signed_up_with_i
     intruder, dora = Client(), "dora@winecellar.example"
     intruder.post("/sign-up", {"email": dora, "password1": PASSWORD})
     (message,) = mails()
+    User.objects.update(last_login=timezone.now())  # before the site sent emails
     intruder.post("/sign-in", {"login": dora, "password": PASSWORD})
     feed = add_ways_out(intruder)
     evil_link = ask_for_another_address(intruder)

@@ -8,6 +8,7 @@ import pytest
 from allauth.account.models import EmailAddress
 from django.contrib.auth import hashers
 from django.core import mail, signing
+from django.core.cache import cache
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -215,6 +216,7 @@ def sign_in(email: str = DORA, password: str = "claret-and-port") -> Any:
 def test_signing_up_and_then_in_does_not_tell_who_has_an_account(alice: User) -> None:
     answers = []
     for email in (alice.email, DORA):
+        cache.clear()  # of the attempts from this computer
         sign_up(Client(), email)
         answers.append([(each.status_code, page(each).words) for each in [sign_in(email) for _ in range(7)]])
     assert answers[0] == answers[1]

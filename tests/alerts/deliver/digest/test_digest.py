@@ -65,6 +65,7 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
             assert fact in text, fact
         assert f"https://cellar.example/alerts/{price_alert.pk}" in text
         assert f"https://cellar.example/alerts/{met.pk}" in text
+    assert "Go to shop: https://cellar.example/wines/wn_4417/shop?at=Merchant+X" in message.body
     assert rows(parts(message)[1]) == [
         [
             "Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026) $164.00 is 9% above your price $150.00",
@@ -72,7 +73,7 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
         ],
         [  # it is sent today, when the price of March has become the usual one
             "Ch. Montrose 2016 Merchant X (last seen 13 Mar 2026) · "
-            "usually $164.00; this is the lowest price we’ve seen",
+            "usually $164.00; this is the lowest price we’ve seen · Go to shop",
             "$164.00 your price $170.00",
         ],
     ]
@@ -131,10 +132,15 @@ def test_people_who_cannot_or_do_not_want_to_get_emails_get_none(when: str, why:
     assert not Digest.objects.exclude(state="unwanted").exists()
 
 
-def test_unsubscribing_from_alerts_keeps_the_digest() -> None:
+def test_unsubscribing_from_alerts_keeps_the_digest_without_them() -> None:
     fell()
     unsubscribe(UnsubscribeRequest(Scope.ALERTS, watcher().user_id), now=SLOT)
-    assert make() == 1
+    worth = Worth("EUR", Decimal("1200.00"), Decimal("1000.00"))
+    assert make(lambda people, on: dict.fromkeys(people, worth)) == 1
+    drain()
+    (message,) = mail.outbox
+    assert "€1,200.00" in message.body
+    assert "Montrose" not in message.body
 
 
 @pytest.mark.slow
