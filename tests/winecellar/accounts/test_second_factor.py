@@ -195,7 +195,7 @@ def test_a_secret_that_no_key_decrypts_shows_an_error_and_is_counted(
     assert "We can’t read your two-step sign-in settings." in words(response)
     assert not signed_in(client)
     client.force_login(User.objects.get())
-    for path in ("", "/new", "/file"):
+    for path in ("", "/new", "/download"):
         client.post("/account/confirm-password", {"password": PASSWORD})
         response = client.get(f"/account/recovery-codes{path}", follow=True)
         assert response.redirect_chain[-1][0] == "/account/two-step"
