@@ -16,7 +16,7 @@ class WantedParts(NamedTuple):
     has_weekly_summary: bool = True
 
     def limit(self, week: Week) -> Week:
-        """Reduced wines and near targets are in the weekly summary because of alerts, so they need both parts."""
+        """Returns the week without unwanted parts. Reduced wines and near targets come from alerts, and need both."""
         if not (self.has_alerts and self.has_weekly_summary):
             week = replace(week, drops=[], drop_count=0, close=[])
         if not self.has_alerts:
