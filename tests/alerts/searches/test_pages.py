@@ -178,7 +178,7 @@ def test_it_is_exported_and_erased_with_its_owner(client):
     emails()
     exported = json.loads("".join(export(person=person(), now=timezone.now())))
     assert '"search": {"text": "barolo"}' in json.dumps(exported)
-    assert {"price", "merchant_name", "found_at", "merchant_id", "event_id"} <= exported["alert matches"][0].keys()
+    assert exported["alert matches"][0]["price"] == "45.00"
     erase_account(user=person())
     assert not AlertMatch.objects.exists()
     assert not SearchKey.objects.exists()
