@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass
+from collections import defaultdict
+from collections.abc import Collection, Hashable, Iterable, Mapping
+from dataclasses import dataclass, replace
 from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 
@@ -72,6 +73,30 @@ class ValueChange:
         """Returns the rows that a cause changed most."""
         changed = [row for row in self.rows if getattr(row, cause)]
         return sorted(changed, key=lambda row: (-abs(getattr(row, cause)), row.bottle_id))[:limit]
+
+
+def take_back_moves(
+    before: Iterable[ValuationLine], after: Iterable[ValuationLine], purchases: Mapping[int, Hashable]
+) -> list[ValuationLine]:
+    """Returns `after` with moved bottles in the row that they came from, so that they are neither removed nor added.
+
+    `purchases` has the same value for the IDs of rows that were split from each other.
+    """
+    old = {line.bottle_id: line for line in before}
+    new = {line.bottle_id: line for line in after}
+    origins = defaultdict(list)
+    for bottle_id in sorted(old.keys() & purchases.keys()):
+        origins[purchases[bottle_id]].append(bottle_id)
+
+    for bottle_id in sorted((new.keys() - old.keys()) & purchases.keys()):
+        for origin_id in origins[purchases[bottle_id]]:
+            moved = new[bottle_id]
+            stayed = new.get(origin_id) or replace(moved, bottle_id=origin_id, quantity=0)
+            count = min(moved.quantity, old[origin_id].quantity - stayed.quantity)
+            if count > 0 and stayed.unit_value == moved.unit_value:
+                new[origin_id] = replace(stayed, quantity=stayed.quantity + count)
+                new[bottle_id] = replace(moved, quantity=moved.quantity - count)
+    return list(new.values())
 
 
 def explain_change(

@@ -11,6 +11,7 @@ from pricing.models import AnyOffer, Availability, Merchant
 from tests.helpers.cast import merchant, person, wine
 from tests.helpers.cellars.cast import NIGHT, SLOT, bottle, cellar, offered, valuation, value
 from winecellar.accounts.models import User
+from winecellar.cellars.bottles.services import move_bottles
 from winecellar.cellars.models import FrozenPrice, Valuation
 from winecellar.cellars.valuation.history import compare_with_now, list_valuations
 from winecellar.cellars.valuation.values_now import list_values
@@ -136,3 +137,15 @@ def test_only_the_prices_of_wines_in_cellars_are_frozen():
     bottle(wine("3"), quantity=0)
     value()
     assert list(FrozenPrice.objects.values_list("wine", flat=True)) == [wine().pk]
+
+
+@pytest.mark.slow
+def test_moved_bottles_are_neither_removed_nor_added():
+    value(SLOT - DAY)
+    offered("40.00", hours=5)
+    row = cellar().bottles.get()
+    move_bottles(cellar=cellar(), bottle_id=row.pk, quantity=4, location="Garage", bin="", now=SLOT)
+    bottle(wine(), quantity=1, created_at=SLOT)
+    (before,) = list_valuations(cellar(), before=NIGHT, period=DAY)
+    change = compare_with_now(before, list_values(cellar(), now=SLOT), now=SLOT).change
+    assert [change.amount(cause) for cause in ("price", "removed", "added")] == [-30, 0, 40]
