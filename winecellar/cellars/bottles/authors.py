@@ -30,12 +30,16 @@ def describe_wine_of(row: Bottle | Consumption) -> dict[str, Any]:
     return {field: getattr(row, field) for field in WINE_FIELDS}
 
 
-def keep_entries_of_others(cellar: Cellar, bottle: Bottle, entries: Iterable[Consumption]) -> list[int]:
-    """Turns the entries on which others wrote into notes without a bottle, and returns their IDs."""
+def keep_entries_of_others(cellar: Cellar, bottle: Bottle, entries: Iterable[Consumption]) -> None:
+    """Turns the entries on which others wrote into notes without a bottle."""
     kept = [entry.pk for entry in entries if says_something(entry) and find_other_author(cellar, entry)]
+    keep_as_notes(bottle, kept)
+
+
+def keep_as_notes(bottle: Bottle, entry_ids: Iterable[int]) -> None:
+    """Turns entries of these bottles into notes without a bottle."""
     as_note = {"bottle": None, "quantity": 1, "how": Consumption.How.DRUNK, **describe_wine_of(bottle)}
-    Consumption.objects.filter(pk__in=kept).update(**as_note)
-    return kept
+    Consumption.objects.filter(pk__in=entry_ids).update(**as_note)
 
 
 def keep_notes_of_others(cellar: Cellar, bottle: Bottle) -> None:

@@ -57,8 +57,14 @@ def _summarize(rows: QuerySet[RowFacts], count: Sum | Count, **columns: str) -> 
         regions=_sort_with_unknown(gather("regions")),
         vintages=_sort_with_unknown(gather("vintages")),
         sizes=sorted(gather("sizes")),
-        locations=sorted(gather("locations") - {""}, key=fold),
+        locations=_sort_locations(gather("locations") - {""}),
     )
+
+
+def _sort_locations(locations: set[str]) -> list[str]:
+    """Keeps one of “Garage” and “garage”, since the filter finds both."""
+    by_lower_case = {location.lower(): location for location in sorted(locations, reverse=True)}
+    return sorted(by_lower_case.values(), key=fold)
 
 
 def _sort_with_unknown(values: set[str]) -> list[str]:

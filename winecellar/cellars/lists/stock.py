@@ -77,7 +77,7 @@ def is_descending(chosen: ListFilter) -> bool:
 def _apply_filters(cellar: Cellar, chosen: ListFilter, year: int) -> QuerySet[RowFacts]:
     rows = chosen.filter_aspects(in_stock(cellar))
     if chosen.location:
-        rows = rows.filter(bottle__location=chosen.location)
+        rows = rows.filter(bottle__location__iexact=chosen.location)
     states = {"ready": is_ready(year), "overdue": is_overdue(year), "unlinked": Q(wine=None)}
     if chosen.show in states:
         rows = rows.filter(bottle__in=cellar.bottles.filter(states[chosen.show]))

@@ -355,8 +355,13 @@ class Consumption(models.Model):
 
     @property
     def version(self) -> str:
-        """Returns a text that differs after each change."""
+        """Returns a text that differs after each change of the date, rating or note. Imports store it."""
         return hashlib.sha256(f"{self.on} {self.rating} {self.note}".encode()).hexdigest()
+
+    @property
+    def edit_version(self) -> str:
+        """Returns a text that also differs after a change of the count or the kind."""
+        return f"{self.version}-{self.quantity}-{self.how}"
 
     @property
     def subject(self) -> "Bottle | Consumption":

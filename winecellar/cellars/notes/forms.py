@@ -31,6 +31,7 @@ class NoteForm(forms.Form):
     """A rating, a text and their date. `today` is the date in the user's time zone.
 
     `asks` are those of WINE_INPUTS that the user fills in. `bottles` are the rows from which they can take bottles.
+    It `corrects_bottles` if it edits an entry of bottles, whose row stays.
     """
 
     name = name_field(FIELDS["name"].label)
@@ -58,9 +59,13 @@ class NoteForm(forms.Form):
         initial: Mapping[str, Any],
         asks: Collection[str] = (),
         bottles: Sequence[Bottle] = (),
-        needs_date: bool = False,
+        corrects_bottles: bool = False,
     ) -> None:
-        taken = {"bottle": initial.get("bottle"), "quantity": 1, "how": Consumption.How.DRUNK}
+        taken = {
+            "bottle": initial.get("bottle"),
+            "quantity": initial.get("quantity", 1),
+            "how": initial.get("how", Consumption.How.DRUNK),
+        }
         if data is not None:  # a button that takes one bottle out sends only the date
             wine = {name: initial[name] for name in asks if name in initial}  # the form for a new note may lack it
             data = taken | wine | dict(data.items())
@@ -68,11 +73,13 @@ class NoteForm(forms.Form):
         self.today = today
         rows = [(bottle.pk, labels.describe_row(bottle)) for bottle in bottles]
         self.fields["bottle"].choices = [("", labels.TAKE_NONE), *rows]  # type: ignore[attr-defined]
-        self.takes_bottles = bool(self["bottle"].value())
-        self.fields["on"].required = needs_date or self.takes_bottles
+        self.takes_bottles = corrects_bottles or bool(self["bottle"].value())
+        self.fields["on"].required = self.takes_bottles
         for name in set(WINE_INPUTS).difference(asks):
             del self.fields[name]
-        if not (bottles or self.takes_bottles):
+        if corrects_bottles:
+            del self.fields["bottle"]
+        elif not (bottles or self.takes_bottles):
             for name in BOTTLE_INPUTS:
                 del self.fields[name]
 
@@ -106,7 +113,8 @@ class NoteForm(forms.Form):
 def describe_entry(entry: Consumption) -> dict[str, Any]:
     """Returns the initial values of a NoteForm."""
     wine = {"name": entry.name, "producer": entry.producer, "vintage": entry.vintage_label, "colour": entry.colour}
-    return {**wine, "on": entry.on, "rating": _format_rating(entry), "note": entry.note}
+    bottles = {"quantity": entry.quantity, "how": entry.how}
+    return {**wine, **bottles, "on": entry.on, "rating": _format_rating(entry), "note": entry.note}
 
 
 def _format_rating(entry: Consumption) -> str:

@@ -59,7 +59,7 @@ def keep_new_notes(cellar: Cellar, notes: Iterable[NoteDetails]) -> list[NoteDet
 
 
 def update_note(*, cellar: Cellar, note_id: int, fields: Mapping[str, Any], seen_version: str | None = None) -> None:
-    """Changes fields of a note without a bottle. `seen_version` is its `version` when the user began to edit it.
+    """Changes fields of a note without a bottle. `seen_version` is its `edit_version` when the edit began.
 
     Raises Consumption.DoesNotExist, CellarRefusedError if it is another member's, and EditConflictError.
     """

@@ -69,11 +69,16 @@ def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mappi
             "region": [(region, region) for region in overview.regions],
             "vintage": [(vintage, vintage) for vintage in overview.vintages],
             "size": [(size, labels.name_value("size", size)) for size in map(str, overview.sizes)],
-            "location": [(location, location) for location in overview.locations],
+            "location": [(_spell_as_chosen(location, chosen), location) for location in overview.locations],
             "show": labels.SHOWN.items(),
             "sort": sorts.items(),
         },
     }
+
+
+def _spell_as_chosen(location: str, chosen: ListFilter) -> str:
+    """Lets the page select the option “Garage” for the filter “garage”."""
+    return chosen.location if chosen.location.lower() == location.lower() else location
 
 
 def list_headings(chosen: ListFilter | None = None) -> list[Heading]:

@@ -143,7 +143,7 @@ def test_joining_again_does_not_revive_a_link() -> None:
     link = create_link(member("bob"))
     with connection.cursor() as cursor:  # as a release does that does not know of links
         cursor.execute("DELETE FROM cellars_membership")
-    assert "Create link" in get(member("bob"), "/cellar/settings")
+    assert "Create JSON link" in get(member("bob"), "/cellar/settings")
     assert status(link) == 404
 
 
