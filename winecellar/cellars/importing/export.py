@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from django.db.models import QuerySet
 
 from winecellar.cellars.bottle_fields import BottleDetails
-from winecellar.cellars.importing import own_format
+from winecellar.cellars.importing import checksums, own_format
 from winecellar.cellars.importing.parsed_rows import ConsumptionDetails, FileNote, Lot
 from winecellar.cellars.importing.selectors import select_details
 from winecellar.cellars.models import Author, Bottle, Cellar, Consumption
@@ -44,19 +44,25 @@ def _read_lots_of_author(bottles: QuerySet[Bottle], author_id: int | None) -> It
 
 
 def _read_lots(bottles: QuerySet[Bottle], diary: QuerySet[Consumption]) -> Iterator[Lot]:
-    entries: dict[int, list[ConsumptionDetails]] = {}
-    columns = ("bottle_id", *ConsumptionDetails._fields)
-    for bottle_id, *entry in diary.order_by("on", "id").values_list(*columns).iterator():
-        entries.setdefault(bottle_id, []).append(ConsumptionDetails(*entry))
+    entries: dict[int, dict[int, ConsumptionDetails]] = {}  # by the IDs of the bottles and of the entry
+    columns = ("bottle_id", "id", *ConsumptionDetails._fields)
+    for bottle_id, entry_id, *values in diary.order_by("on", "id").values_list(*columns).iterator():
+        entries.setdefault(bottle_id, {})[entry_id] = ConsumptionDetails(*values)
     rows = bottles.order_by("id").values_list("pk", "keys", "quantity", "on_order", *select_details())
     for pk, keys, quantity, on_order, *details in rows.iterator():
-        yield Lot(BottleDetails._make(details), quantity, keys, on_order, entries.get(pk, []))
+        lot = Lot(BottleDetails._make(details), quantity, keys, on_order)
+        lot.checksum = checksums.of_bottles(pk, lot.details, quantity, on_order)
+        for index, (entry_id, entry) in enumerate(entries.get(pk, {}).items()):
+            lot.entries.append(entry)
+            lot.entry_checksums[index] = checksums.of_entry(entry_id, entry)
+        yield lot
 
 
 def export_notes(entries: QuerySet[Consumption]) -> Iterator[FileNote]:
     """Yields those entries that are notes without bottles: 1 query."""
     for entry in entries.filter(bottle=None).order_by("on", "id").iterator():
-        yield FileNote(describe_note(entry), make_note_key(entry))
+        note = describe_note(entry)
+        yield FileNote(note, make_note_key(entry), checksums.of_note(note))
 
 
 def describe_note(entry: Consumption) -> NoteDetails:

@@ -46,7 +46,9 @@ def choose(client: Client, row: Bottle, wine_id: str) -> str:
 
 
 def exported(client: Client) -> list[dict[str, str]]:
-    return list(csv.DictReader(io.StringIO(download(client, "/cellar/export"))))
+    """Leaves out the checksums, which differ between cellars."""
+    rows = csv.DictReader(io.StringIO(download(client, "/cellar/export")))
+    return [row | {"Winecellar checksum": ""} for row in rows]
 
 
 def copy_cellar(source: Client, target: Client) -> None:

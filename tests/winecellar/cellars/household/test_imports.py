@@ -177,8 +177,8 @@ def test_a_files_words_on_bottles_with_another_members_note_stand_beside_it_once
 def test_a_rating_from_a_file_belongs_to_the_member_who_imported_it(alice: Client) -> None:
     bob = member()
     imports(alice, "Wine,Vintage,Quantity\nBarolo,2018,6\n")
-    Bottle.objects.update(rating=70)
-    export = download(bob, "/cellar/export")
+    Bottle.objects.update(rating=60)
+    export = download(bob, "/cellar/export").replace(",60,", ",70,")
     Bottle.objects.update(rating=None)
     accepts_every_difference(bob, export)
     assert Bottle.objects.values_list("rating", "author__name").get() == (70, "Bobby")

@@ -23,7 +23,7 @@ from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.export import export_cellar, export_lots
 from winecellar.cellars.importing.plan import ImportOptions
 from winecellar.cellars.importing.preview.services import preview_file
-from winecellar.cellars.importing.undo import undo_import
+from winecellar.cellars.importing.undo import LaterImportError, undo_import
 from winecellar.cellars.models import Bottle, Consumption, Import
 
 pytestmark = pytest.mark.django_db
@@ -323,7 +323,7 @@ def test_an_older_export_does_not_bring_back_what_was_drunk_or_remove_what_was_a
     drink("Musar")
     bottle(name="Krug")
     preview = look(older)
-    assert [is_selected for *_, is_selected in offered(preview)] == [False, False]
+    assert [is_selected for *_, is_selected in offered(preview)] == [False]
     confirm(preview)
     assert held() == [("Krug", 1), ("Musar", 5)]
 
@@ -401,15 +401,17 @@ def test_an_older_value_or_none_changes_nothing(content):
 
 
 @pytest.mark.slow
-def test_undoing_imports_in_any_order_leaves_no_value_of_theirs():
+def test_imports_that_refreshed_the_same_value_are_undone_from_the_newest():
     bring(valued(""))
     second, third = bring(valued(50, "2024-01-01")), bring(valued(60, "2024-06-01"))
     Import.objects.filter(pk=third.pk).update(id=0)  # another member uploaded it first, and confirmed it last
     third.pk = 0
     drink("Musar")
-    undo(second)
+    with pytest.raises(LaterImportError):
+        undo(second)
     assert held("imported_value") == [("Musar", 5, 60)]
     undo(third)
+    undo(second)
     assert held("imported_value") == [("Musar", 5, None)]
 
 
@@ -499,7 +501,7 @@ def test_a_saved_export_changes_a_note_only_if_its_words_differ(save, text, chan
 
     report = look(save(export_with_notes_replaced(text))).report
 
-    assert (len(report["differences"]), report["notes_different"], report["notes"]) == (changes, changes, 0)
+    assert (len(report["differences"]), report["notes_different"], report["notes"]) == (2 * changes, 0, 0)
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """Imports on Postgres: a look first, written once, nothing twice, undone; and out and in again."""
 
+import re
 import threading
 from datetime import date
 from decimal import Decimal
@@ -445,6 +446,11 @@ def exported(of: Cellar) -> bytes:
     return "".join(own_format.write(export_lots(of))).encode()
 
 
+def lines_without_checksums(content: bytes) -> list[bytes]:
+    """They include the IDs of rows, which differ between cellars."""
+    return sorted(re.sub(rb",(b|d[0-9]+-)[0-9a-f]{12}$", b",", line) for line in content.splitlines())
+
+
 @pytest.mark.slow
 def test_what_was_exported_imports_again_to_the_same_cellar() -> None:
     montrose = wine()
@@ -470,7 +476,7 @@ def test_what_was_exported_imports_again_to_the_same_cellar() -> None:
     bob = cellar("bob")
     assert bring(before, into=bob)["new"] == 11
     assert b"Cinsault,41.50,GBP,2024-03-31" in before
-    assert sorted(exported(bob).splitlines()) == sorted(before.splitlines())
+    assert lines_without_checksums(exported(bob)) == lines_without_checksums(before)
     assert diary(bob) == diary()
     assert len(diary()) == 2
     assert sorted(bob.bottles.values_list("name", "wine_id")) == sorted(cellar().bottles.values_list("name", "wine_id"))

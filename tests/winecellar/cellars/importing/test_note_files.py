@@ -71,7 +71,7 @@ def test_scans_without_a_rating_or_words_are_skipped_and_a_rating_without_a_wine
 
 def test_a_note_needs_neither_a_day_nor_a_readable_rating() -> None:
     parsed = read(vivino({"Scan date": "", "Vintage": "8888", "Your rating": "9", "Your review": "Odd"}))
-    ((note, _),) = parsed.notes
+    ((note, *_),) = parsed.notes
     assert (note.on, note.non_vintage, note.rating, note.in_stars, note.note) == (None, True, None, False, "Odd")
     assert list(parsed.left_out) == ["Your rating"]
 
@@ -79,7 +79,7 @@ def test_a_note_needs_neither_a_day_nor_a_readable_rating() -> None:
 def test_a_scan_with_a_cellar_count_gives_bottles_and_a_note() -> None:
     row = {"Cellar count": "2", "Your review": "Young", "Personal Note": "From Anna"}
     parsed = read(vivino(row, like={**SCAN, "Cellar count": ""}))
-    ((lot,), ((note, _),)) = parsed.lots, parsed.notes
+    ((lot,), ((note, *_),)) = parsed.lots, parsed.notes
     assert (lot.quantity, lot.details.rating, lot.details.note) == (2, None, "From Anna")
     assert (note.rating, note.note, parsed.consumed) == (86, "Young", [])
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from pricing.names.matching import Match
-from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, MAX_NOTE_LENGTH, BottleDetails
+from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, MAX_NOTE_LENGTH, STORED_DETAILS, BottleDetails
 from winecellar.cellars.bottles.keys import make_keys, new_key, normalize_key
 from winecellar.cellars.importing.compare.differences import Changes, Difference, DifferenceKind
 from winecellar.cellars.importing.compare.pairs import HeldRow, Pair, Whereabouts
@@ -21,12 +21,16 @@ FindMatch = Callable[[BottleDetails], Match | None]
 
 @dataclass(slots=True)
 class _Part:
-    """Bottles of a row after the import. `values` are their changed fields."""
+    """Bottles of a row after the import. `values` are their changed fields.
+
+    It `is_edited` if these were typed into our export. Like an edit on the site, they then hold against an older list.
+    """
 
     quantity: int
     on_order: int
     keys: list[str]
     values: dict[str, Any] = field(default_factory=dict)
+    is_edited: bool = False
 
 
 def update_bottles(
@@ -97,13 +101,13 @@ def _split_row(row: HeldRow, accepted: Sequence[Difference], keys: list[str], fi
             arrived[each.pair] = each.count
             rest.quantity, rest.on_order = rest.quantity + each.count, rest.on_order - each.count
         else:
-            sign = 1 if each.kind is DifferenceKind.MORE else -1
+            sign = 1 if each.kind in (DifferenceKind.MORE, DifferenceKind.BOUGHT_AGAIN) else -1
             rest.quantity += sign * (each.count - each.on_order)
             rest.on_order += sign * each.on_order
     parts = [rest]
     for pair, values in changed.items():
         if len(row.pairs) == 1 or pair.bottles >= rest.quantity + rest.on_order:
-            rest.values = values
+            rest.values, rest.is_edited = values, bool(pair.lot.checksum)
             continue
         on_order = pair.counts[Whereabouts.ORDERED] - arrived[pair]
         moved = pair.keys or [key for key in rest.keys if key not in row.site_keys][: pair.counts.total()]
@@ -137,15 +141,23 @@ def _write_row(
 
 
 def _columns(bottle: Bottle, part: _Part, now: datetime) -> dict[str, Any]:
-    edited = bottle.file_values if bottle.changed_at else {}
-    file_values = edited and {name: value for name, value in edited.items() if name not in part.values}
     counts = {"quantity": part.quantity, "on_order": part.on_order, "keys": part.keys}
-    columns = {**part.values, **counts, "file_values": file_values, "changed_at": now}
+    columns = {**part.values, **counts, "file_values": _keep_file_values(bottle, part), "changed_at": now}
     if "rating" in part.values:
         columns["rated_at"] = now
     if bottle.wants_wine is False and bottle.wine_id is None:
         columns |= {"wine_id": None, "linked_by": ""}
     return columns
+
+
+def _keep_file_values(bottle: Bottle, part: _Part) -> dict[str, Any] | None:
+    """Returns what a list has said in the fields that the owner has changed since."""
+    edited = bottle.file_values if bottle.changed_at else {}
+    if edited is None:
+        return None
+    if part.is_edited:
+        return {name: getattr(bottle, name) for name in part.values if name in STORED_DETAILS} | dict(edited)
+    return {name: value for name, value in edited.items() if name not in part.values}
 
 
 def list_changed_rows(import_: Import) -> list[int]:

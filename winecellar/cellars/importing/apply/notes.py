@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from datetime import datetime
+from datetime import date, datetime
 from typing import Any
 
 from winecellar.cellars.bottles.services import CellarRefusedError
+from winecellar.cellars.importing.entry_changes import EntryDifference
 from winecellar.cellars.importing.export import describe_note
 from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_marks
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.models import Cellar, Consumption, Import
+from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.note_fields import NoteDetails, join_texts
 from winecellar.cellars.notes.services import CHUNK, add_notes
 
@@ -35,6 +36,26 @@ def write_notes(cellar: Cellar, changes: NoteChanges, now: datetime) -> list[dic
     except CellarRefusedError as error:
         raise UnreadableCellarFileError(str(error)) from error
     return written + [{"id": entry.pk, "version": entry.version} for entry in added]
+
+
+def write_entries(cellar: Cellar, accepted: Iterable[EntryDifference], now: datetime) -> list[dict[str, Any]]:
+    """Writes the edits of an exported diary, and returns more for `Import.notes`."""
+    written: dict[int, dict[str, Any]] = {}
+    for each in accepted:
+        bottle_id = each.row.id if each.row else None
+        if entry := each.stored:
+            before = written.setdefault(entry.pk, {"before": {}})["before"]
+            for name, value in each.values.items():
+                former = getattr(entry, name)
+                before[name] = former.isoformat() if isinstance(former, date) else former
+                setattr(entry, name, value)
+            cellar.entries.filter(pk=entry.pk).update(**each.values)
+        else:
+            entry = cellar.entries.create(
+                bottle_id=bottle_id, author_id=cellar.author_id, created_at=now, **each.values
+            )
+        written.setdefault(entry.pk, {}).update(id=entry.pk, version=entry.version, bottle=bottle_id)
+    return list(written.values())
 
 
 def _mark_entries(cellar: Cellar, notes: Mapping[int, NoteDetails]) -> None:
@@ -68,16 +89,28 @@ def _join(entry: Consumption, note: NoteDetails) -> None:
 
 
 def undo_notes(import_: Import) -> int:
-    """Undoes `write_notes`, except for entries that were changed since. Returns their number."""
+    """Undoes `write_notes` and `write_entries`, except for entries that were changed since. Returns their number.
+
+    Call it before the bottles are restored. The edit of an entry stays if its bottles keep their count.
+    """
     written = {each["id"]: each for each in import_.notes}
     entries = Consumption.objects.filter(cellar=import_.cellar_id, pk__in=written).select_for_update().order_by("pk")
-    unchanged = [entry for entry in entries if entry.version == written[entry.pk]["version"]]
-    joined = [entry for entry in unchanged if entry.bottle_id]
-    for entry in joined:
+    changed_since = Bottle.objects.filter(cellar=import_.cellar_id, changed_at__gt=import_.applied_at)
+    kept_bottles = set(changed_since.values_list("pk", flat=True))
+    unchanged = [
+        entry
+        for entry in entries
+        if entry.version == written[entry.pk]["version"] and written[entry.pk].get("bottle") not in kept_bottles
+    ]
+    restored = [entry for entry in unchanged if "before" in written[entry.pk]]
+    fields = set()
+    for entry in restored:
         for name, value in written[entry.pk]["before"].items():
             setattr(entry, name, value)
-    Consumption.objects.bulk_update(joined, JOINED_FIELDS, batch_size=CHUNK)
-    Consumption.objects.filter(pk__in=[entry.pk for entry in unchanged if not entry.bottle_id]).delete()
+            fields.add(name)
+    if restored:
+        Consumption.objects.bulk_update(restored, sorted(fields), batch_size=CHUNK)
+    Consumption.objects.filter(pk__in=[entry.pk for entry in unchanged if "before" not in written[entry.pk]]).delete()
     return len(entries) - len(unchanged)
 
 

@@ -19,6 +19,7 @@ from pricing.names.display_names import with_producer
 from pricing.names.vocabulary import spell_words
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.bottles.keys import BARCODE_KEY, CONSUMED_KEY, SITE_KEY, normalize_key
+from winecellar.cellars.importing.checksums import NOT_IN_CELLAR
 from winecellar.cellars.importing.parsed_rows import Lot, ParsedFile
 
 # What two bottles of one wine have in common, from the strongest evidence to none.
@@ -241,7 +242,7 @@ def _pair_exported(lots: Iterable[Lot], by_key: Mapping[str, HeldRow]) -> tuple[
             row = _find_exported_row(lot, known_keys, by_key)
             row.pairs[id(lot)] = Pair(lot, Counter({**row.unpaired, Whereabouts.GONE: 0}), known_keys)
             row.unpaired = dict.fromkeys(Whereabouts, 0)
-        elif _is_in_one_place(lot) and not lot.entries:
+        elif _is_in_one_place(lot) and not lot.entries and lot.checksum != NOT_IN_CELLAR:
             sought.append(_Sought(lot, lot.quantity + lot.on_order, []))
         else:
             new.append(lot)

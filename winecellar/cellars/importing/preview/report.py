@@ -19,9 +19,11 @@ from winecellar.cellars.importing.compare.differences import (
     Difference,
     DifferenceKind,
 )
+from winecellar.cellars.importing.entry_changes import EntryDifference
 from winecellar.cellars.importing.match import identify
 from winecellar.cellars.importing.parsed_rows import CellarSheetSummary, SkippedRow
 from winecellar.cellars.importing.plan import Plan
+from winecellar.cellars.importing.preview.entry_report import describe_entry_difference
 from winecellar.cellars.importing.preview.note_report import report_notes
 from winecellar.cellars.importing.read.column_kinds import LABELS
 from winecellar.cellars.importing.read.words import Use
@@ -31,13 +33,14 @@ from winecellar.templatetags.cellar import bottle_count
 
 MAX_REPORTED_ROWS = 200  # of each list in the report; the others are only counted
 MAX_DIFFERENCES = 500  # each is a field of the form, of which Django takes 1,000
+MAX_BOUGHT_AGAIN = 100  # these are fields too
 MAX_SHOWN_TEXT = 120
 MAX_QUESTIONS = 20
 MAX_REPORTED_COLUMNS = 400  # of all sheets together
 FOLLOWED = {*NAME.fields, *WINDOW.fields, *ESTIMATE.fields}  # other purchases follow a file in these fields
 
 
-def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]:
+def make_report(plan: Plan, differences: Sequence[Difference], entries: Sequence[EntryDifference]) -> dict[str, Any]:
     """Returns the report of what an import changes, ready to store as JSON.
 
     The numbers count bottles, except `rows`, `rejected`, `skipped`, `wishes`, `unknown` and `paid` (money). `refreshed`
@@ -56,8 +59,12 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
     }
     consumed = sum(each.kind is DifferenceKind.CONSUMED for each in differences)
     revalued = {refresh["id"] for refresh in plan.refreshes if "imported_value" in refresh["after"]}
+    bought_again = [each for each in differences if each.kind is DifferenceKind.BOUGHT_AGAIN]
+    of_bottles = [each for each in differences if each.kind is not DifferenceKind.BOUGHT_AGAIN]
+    of_bottles.sort(key=lambda each: list(DifferenceKind).index(each.kind))
+    listed: list[Difference | EntryDifference] = [*of_bottles, *entries]
     # Those that we do not suggest come first, since they are only accepted one by one.
-    listed = sorted(differences, key=lambda each: (not each.doubt, list(DifferenceKind).index(each.kind)))
+    listed.sort(key=lambda each: not each.doubt)
     return {
         "table": parsed.table,
         "rows": parsed.rows,
@@ -67,7 +74,12 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "gone": changes.gone,
         "ordered": sum(lot.on_order for lot in changes.new),
         "arrived": _count(differences, DifferenceKind.ARRIVED),
-        "more": _count(differences, DifferenceKind.MORE),
+        "more": _count(differences, DifferenceKind.MORE) + _count(differences, DifferenceKind.BOUGHT_AGAIN),
+        "changed": len({each.row.id for each in differences if each.kind is DifferenceKind.CHANGED}),
+        "changed_entries": len({each.stored or each for each in entries}),
+        "unselected": len(changes.differences) + len(plan.entry_differences) - len(differences) - len(entries),
+        "gone_on_both_sides": changes.gone_on_both_sides,
+        "bought_again": [_describe(each) for each in bought_again[:MAX_BOUGHT_AGAIN]],
         "fewer": _count(differences, DifferenceKind.FEWER),
         "taken_out": _count(differences, DifferenceKind.CONSUMED),
         "history": consumed + len(changes.noted) + sum(len(lot.entries) for lot in changes.new),
@@ -81,7 +93,7 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "paid": {currency: str(amount) for currency, amount in sorted(paid.items())},
         "differences": [_describe(each) for each in listed[:MAX_DIFFERENCES]],
         "unlisted": [each.id for each in listed[MAX_DIFFERENCES:] if not each.doubt],
-        "difference_count": len(differences),
+        "difference_count": len(listed),
         "changes_shared_facts": any(not FOLLOWED.isdisjoint(each.values) for each in differences),
         "common_wines": list(plan.common_wines.items()),
         "questions": parsed.questions[:MAX_QUESTIONS],
@@ -150,9 +162,12 @@ def _name(details: BottleDetails) -> str:
     return name if details.size_ml == BOTTLE_ML else f"{name} ({format_size(details.size_ml)})"
 
 
-def _describe(difference: Difference) -> dict[str, str]:
+def _describe(difference: Difference | EntryDifference) -> dict[str, str]:
+    if isinstance(difference, EntryDifference):
+        return describe_entry_difference(difference)
     row = difference.row
-    kind = f"{difference.kind} on order" if difference.on_order == difference.count else difference.kind
+    is_on_order = difference.on_order and difference.on_order == difference.count
+    kind = f"{difference.kind} on order" if is_on_order else difference.kind
     return {
         "id": difference.id,
         "wine": _name(row.details),

@@ -31,7 +31,7 @@ def preview_file(
         plan = make_plan(import_)
         import_.links = [[*bottle, match.wine_id, match.by.value] for bottle, match in plan.wines.matches.items()]
         import_.guesses = [[*bottle, wine_id] for bottle, wine_id in plan.wines.guesses.items()]
-        import_.report = make_report(plan, plan.changes.differences)
+        import_.report = make_report(plan, plan.changes.differences, plan.entry_differences)
     with transaction.atomic():
         # Of two uploads at the same time, the later one stays.
         import_.cellar = Cellar.objects.select_for_update(no_key=True).get(pk=cellar.preview_cellar_id)

@@ -22,7 +22,7 @@ USED_KINDS = frozenset(
     {
         *(*NAMING, "grapes", "vintage", "colour", "country", "region", "locale"),
         *(*DATE_KINDS, "rating", "in_stars", "tasting_note", "note", "keys", "entry_number", "wine_link"),
-        *("liked", "flawed"),
+        *("liked", "flawed", "checksum"),
     }
 )
 _VIVINO_MENTION = re.compile(r"@\[[0-9]+\|[0-9]+\|([^\[\]]*)\]")  # @[1|649078|Anna]
@@ -81,10 +81,10 @@ class NoteReader:
         """Gives a note the first key that no other has. Without one, it is known by what it says."""
         keys, alias = self._find_keys(row)
         for key in keys:
-            note = FileNote(details._replace(source_key=key), alias)
+            note = FileNote(details._replace(source_key=key), alias, row.checksum)
             if len(key) <= MAX_SOURCE_KEY_LENGTH and self.by_key.setdefault(key, note) == note:
                 return note
-        return FileNote(details._replace(source_key=make_content_key(details)), alias)
+        return FileNote(details._replace(source_key=make_content_key(details)), alias, row.checksum)
 
     def _find_keys(self, row: Cells) -> tuple[list[str], str]:
         """Returns the keys that the file gives a note, the best first, and its alias."""
