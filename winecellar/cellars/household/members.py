@@ -8,7 +8,6 @@ from django.db import transaction
 
 from winecellar.cellars.bottles.services import CellarRefusedError, get_or_create_cellar
 from winecellar.cellars.household import labels
-from winecellar.cellars.household.copies import copy_notes_home
 from winecellar.cellars.household.departures import end_membership, notify
 from winecellar.cellars.household.selectors import list_user_ids
 from winecellar.cellars.models import Author, Bottle, Cellar, Consumption, Departure, Import, Invitation, Membership
@@ -97,10 +96,9 @@ def leave(*, cellar: Cellar, user_id: int, now: datetime, may_delete: bool = Fal
         cellar = lock_cellar(cellar.pk)
         if cellar.owner_id == user_id:
             raise CellarRefusedError(labels.OWNER_CANNOT_LEAVE)
-        if list_user_ids(cellar) != [user_id]:
-            end_membership(author=cellar.authors.get(user=user_id), reason=Departure.Reason.LEFT, now=now)
-        elif may_delete:
-            copy_notes_home(shared=cellar, user_id=user_id, now=now)
-            cellar.delete()
-        else:
+        is_last = list_user_ids(cellar) == [user_id]
+        if is_last and not may_delete:
             raise CellarRefusedError(labels.LAST_MEMBER)
+        end_membership(author=cellar.authors.get(user=user_id), reason=Departure.Reason.LEFT, now=now)
+        if is_last:
+            cellar.delete()
