@@ -149,7 +149,7 @@ def test_a_link_that_was_copied_survives_a_reload_and_another_tab_and_is_replace
         return re.search(r"<code>http://[^/]+(.+)</code>", response.text)[1]
 
     add_bottles(browser)
-    create, other_tab = (open_form(browser, "/account/notifications", "Create link", action=action) for _ in range(2))
+    create, other_tab = (open_form(browser, "/account/notifications", "Create", action=action) for _ in range(2))
     link = copy_link(create.send(browser))
     assert sent_forms.ALREADY_SHOWN in create.send(browser, follow=True).text
     assert "You already have" in other_tab.send(browser, follow=True).text

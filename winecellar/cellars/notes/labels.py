@@ -6,7 +6,10 @@ from winecellar.templatetags.cellar import bottle_count
 
 TOO_MANY_NOTES = "Your diary can hold {maximum:,} entries and already has {count:,}."
 NOTE_SAVED = "Your note was saved."
-CORRECT_FIRST_NOTE = "Correct the first one’s rating, note and date"
+CORRECT_FIRST_NOTE = "Correct the first one"
+OTHER_BOTTLES = (
+    "We didn’t change which bottles this note is about. To do that, edit it and put its bottles back, or click “Drink”."
+)
 NOTE_DELETED = "The note was deleted."
 ONLY_AUTHOR_DELETES = "Only {name} can delete this note."
 CONSUMED = {

@@ -63,3 +63,13 @@ def test_a_location_is_one_place_however_it_is_capitalised(alice):
     page = get(alice, "/cellar?location=Garage")
     assert "Musar" in page
     assert "Rayas" in page
+
+
+@pytest.mark.slow
+def test_a_correction_after_back_changes_the_count_unless_it_names_other_bottles(alice):
+    row, other = bottle(quantity=6), bottle(quantity=6)
+    opens(alice, row)
+    path = f"/cellar/diary/{Consumption.objects.get().pk}"
+    post(alice, path, on="2024-03-01", bottle=row.pk, quantity=2)
+    assert "We didn’t change which bottles" in post(alice, path, on="2024-03-01", bottle=other.pk, quantity=3)
+    assert list(Bottle.objects.order_by("pk").values_list("quantity", flat=True)) == [4, 6]
