@@ -12,7 +12,7 @@ from winecellar.cellars.models import Bottle, Consumption
 
 
 @pytest.mark.parametrize(("typed", "size"), [("75", 750), ("750", 750), ("150", 1500), ("70", None), ("50 ml", 50)])
-def test_a_size_without_a_unit_is_a_common_one_or_is_asked_about(typed, size):
+def test_a_size_without_a_unit_is_read_or_asked_about(typed, size):
     form = BottleForm(DETAILS | {"size_ml": typed})
     assert form.is_valid() == bool(size)
     assert form.cleaned_data.get("size_ml") == size
