@@ -139,7 +139,8 @@ def find_outlook(user_id: int | None, *, alert_id: int | None = None) -> EmailOu
 
     routes = [When(Exists(person.filter(has_route(route))), then=Value(route.value)) for route in EmailRoute]
     holds = [_select_first_hold(rows, now) for rows in (alerts, AlertMatch.objects.filter(alert__in=alerts))]
-    route, held_until, is_delayed = person.values_list(Case(*routes), Least(*holds), Exists(select_outages())).get()
+    outlook = person.values_list(Case(*routes), Least(*holds), Exists(select_outages()))
+    route, held_until, is_delayed = outlook.using(router.db_for_read(Alert)).get()  # a replica, like the alerts
     return EmailOutlook(EmailRoute(route), held_until, is_delayed)
 
 
