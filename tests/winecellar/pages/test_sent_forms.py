@@ -183,3 +183,16 @@ def test_back_and_get_new_codes_keeps_the_recovery_codes_that_were_saved(alice):
     codes = re.findall("<code>.*", form.send(browser, follow=True).text)
     assert codes
     assert re.findall("<code>.*", go_back(browser, form).send(browser, follow=True).text) == codes
+
+
+def test_a_form_that_had_to_ask_for_the_password_first_does_not_count_as_sent(alice, settings):
+    browser = make_browser(with_app(alice))
+    open_form(browser, "/account/confirm-password", "Continue").send(browser, password=PASSWORD)
+    form = open_form(browser, "/account/recovery-codes/new", "Get new codes")
+
+    timeout, settings.ACCOUNT_REAUTHENTICATION_TIMEOUT = settings.ACCOUNT_REAUTHENTICATION_TIMEOUT, 0
+    question = form.send(browser, follow=True)
+    settings.ACCOUNT_REAUTHENTICATION_TIMEOUT = timeout
+    same_page = find_form(question, "Continue").send(browser, password=PASSWORD, follow=True)
+
+    assert "Download codes" in find_form(same_page, "Get new codes").send(browser, follow=True).text
