@@ -14,7 +14,7 @@ from tests.helpers.cast import merchant, person, with_app
 from tests.helpers.pages.fixtures import PASSWORD
 from tests.helpers.pages.forms import find_form, make_browser, open_form
 from tests.helpers.pages.html import Page
-from winecellar.accounts.models import User
+from winecellar.accounts.models import CacheEntry, User
 from winecellar.cellars.models import Bottle, Consumption
 from winecellar.cellars.views import notes
 from winecellar.web import sent_forms
@@ -196,3 +196,11 @@ def test_a_form_that_had_to_ask_for_the_password_first_does_not_count_as_sent(al
     same_page = find_form(question, "Continue").send(browser, password=PASSWORD, follow=True)
 
     assert "Download codes" in find_form(same_page, "Get new codes").send(browser, follow=True).text
+
+
+def test_the_database_does_not_show_the_invitation_to_which_signing_in_has_led(alice):
+    browser = make_browser()
+    form = open_form(browser, "/sign-in?next=/cellar/join/its-secret-key", "Sign in")
+    assert form.send(browser, login=alice.email, password=PASSWORD)["Location"] == "/cellar/join/its-secret-key"
+    remembered = CacheEntry.objects.get(key__contains="sent-form:")
+    assert "its-secret-key" not in remembered.value
