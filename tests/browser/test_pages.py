@@ -4,6 +4,7 @@ sideways, at 320 pixels, at 200 % zoom, or with letters twice as large."""
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any
@@ -231,7 +232,7 @@ def test_a_page_has_no_fault(visit: Visit, facts: dict[str, Any], collectors_coo
         answer = there.value
     assert answer is not None
     assert answer.status == at.status
-    assert page.url.endswith(path), "it was not sent elsewhere"
+    assert re.sub(r"[?&]form=[\w-]+$", "", page.url).endswith(path), "it was not sent elsewhere"
     assert faults(page) == []
 
 
