@@ -88,6 +88,16 @@ def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
         assert (gone(), offer.lapsed_at == offer.withdrawn_at) == ([10], is_lapsed)
 
 
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(("short_files", "lapsed"), [("parts", []), ("", [6, 7, 8, 9, 10])])
+def test_offers_that_were_kept_without_a_row_stay_only_if_the_merchant_sends_parts(send, short_files, lapsed):
+    send(0, range(6, 11), absent="keep")
+    send(1, range(1, 6), absent="keep")
+    send(2, range(1, 6), absent="lapse", short_files=short_files)
+    assert gone() == lapsed
+
+
 @pytest.mark.cases(3)
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
