@@ -4,7 +4,7 @@ import re
 
 DAMAGED = re.compile(
     r"(?<!un)damaged|(torn|stained|soiled|scuffed|nicked) (label|capsule)"
-    r"|(label|capsule) (torn|stained|soiled|scuffed|nicked|damage)|bin.soiled|low (fill|level)"
+    r"|(label|capsule) (torn|stained|soiled|scuffed|nicked|damage)|bin.soiled|low (fill|level(?!s? of))"
     r"|b-ware|(?<!un)besch[aä]digt|ab[iî]m[eé]|endommag|danneggiat|rovinat|da[ñn]ad[ao]",
     re.IGNORECASE,
 )

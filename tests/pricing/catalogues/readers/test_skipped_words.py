@@ -21,6 +21,8 @@ def test_a_name_that_may_end_in_a_size_is_no_standard_bottle(ending):
     [
         "Feudo di Mezzo Etna",
         "Rosso Magno",
+        "Aldaro 2015 Grand Cru Cl. 1855",
+        "Amarone Cl. 15% 2017",
         "Mag Aldaro Rosso",
         "Vouvray 2019 1/2 sec",
         "Rosso0,75",

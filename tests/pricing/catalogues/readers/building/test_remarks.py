@@ -28,6 +28,8 @@ def without_header(cells):
     [
         ("Firm and long", "750ml", "50.00", "", "50 for 750 ml"),
         ("[Label damaged, low fill]", "750ml", "50.00", "", "waits: damage"),
+        ("Low levels of sulphur", "750ml", "50.00", "", "50 for 750 ml"),
+        ("[Low level]", "750ml", "50.00", "", "waits: damage"),
         ("[Label torn]", "750ml", "50.00", "", "waits: damage"),
         ("Undamaged labels", "750ml", "50.00", "0", "50 for 750 ml"),
         ("", "6 x 75cl", "50.00", "1", "50 for 6 x 750 ml"),
