@@ -200,7 +200,8 @@ def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop:
     check(source)
     for path in ("/shops", reverse("followed-shop", args=[source.pk])):
         page = Page(client.get(path).text)
-        assert page.words.count("1 price looks wrong, so it is not online. Review held prices") == 1
+        warning = "1 price looks wrong, so it is not online, and neither is the price before it. Review held prices"
+        assert page.words.count(warning) == 1
         (link,) = [link["href"] for link in page.all("a") if "heldprice" in link["href"]]
         assert client.get(link).context["cl"].result_count == 1
     assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk])).text
