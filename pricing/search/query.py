@@ -26,7 +26,7 @@ from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, rea
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
 from pricing.search.same_producer import keep_same_producer
-from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling
+from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling, join_parted_words
 from pricing.search.syntax import ParsedSearch, find_ignored, parse_search
 from pricing.text import fold
 from pricing.times import WEEK
@@ -142,7 +142,7 @@ def suggest(text: str, *, is_literal: bool = False) -> SearchResults:
     terms = search.alternatives[-1]
     terms[-1] = replace(terms[-1], may_be_prefix=True)
     results = _find(query, search, "")
-    if not results.count and not is_literal and (corrected := correct_spelling(text, search.terms)):
+    if not results.count and not is_literal and (corrected := _correct(text, search.terms)):
         results = replace(_find(query, parse_search(corrected), ""), corrected=corrected)
     return replace(results, wine_ids=results.wine_ids[:SUGGESTIONS], price_limit=limit)
 
@@ -173,7 +173,7 @@ def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
     if not search.terms or (results.count and search.needs_all_terms):  # otherwise a typo may hide among results
         return _add_similar(results, query, search)
     suspects = _list_unmatched(search) if results.count else search.terms
-    corrected = "" if query.is_literal else correct_spelling(query.text, suspects)
+    corrected = "" if query.is_literal else _correct(query.text, suspects)
     if corrected:
         _, search = _read(corrected)
         if (of_corrected := _find(query, search, after)).count:
@@ -200,6 +200,14 @@ def _list_unmatched(search: ParsedSearch) -> list[SearchTerm]:
     names = [term for term in search.terms if term.role is TermRole.OWN]
     counts = count_matches([term.query() for term in names], limit=1)
     return [term for term in names if not counts[term.query()]]
+
+
+def _correct(text: str, suspects: Sequence[SearchTerm]) -> str:
+    """Returns a search with parted words joined and misspelled ones corrected, or "" if it has neither."""
+    typed = unicodedata.normalize("NFC", text[:MAX_SEARCH_LENGTH])
+    joined = join_parted_words(typed, [term.typed for term in suspects if term.role is TermRole.OWN])
+    corrected = correct_spelling(joined, suspects) or joined
+    return "" if corrected == typed else corrected
 
 
 def correct_spelling(text: str, terms: Sequence[SearchTerm], *, list_own_words: Callable[[], set[str]] = set) -> str:

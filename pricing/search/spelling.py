@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 
 from rapidfuzz import process
 from rapidfuzz.distance import OSA
 
 from jobs.lib.database import fetch_tuples
+from pricing.names import vocabulary
+from pricing.text import fold
 
 MIN_CORRECTED_LENGTH = 4  # many shorter words differ by only one letter
 MAX_CORRECTED_LENGTH = 24
@@ -17,6 +20,8 @@ MAX_CORRECTIONS = 4
 USUAL_FACTOR = 3  # how many times as many wines the usual spelling of a word has
 MAX_COUNTED = 100
 MAX_CANDIDATES = 50  # words that are compared with a misspelled one
+# A word, and the one after a space or hyphen, which may begin the next pair.
+_NEIGHBOURS = re.compile(rf"([^\W\d_]{{{MIN_PART_LENGTH},}})[ -]+(?=([^\W\d_]{{{MIN_PART_LENGTH},}}))")
 
 # Words that no wine's word begins with.
 FIND_UNKNOWN_WORDS = """
@@ -54,6 +59,17 @@ def find_corrections(words: Iterable[str], list_own_words: Callable[[], set[str]
         if corrected:
             corrections[word] = corrected
     return corrections
+
+
+def join_parted_words(text: str, suspects: Collection[str]) -> str:
+    """Joins a suspect word to its neighbour if they are one word of the vocabulary: “chateau neuf”."""
+
+    def join(pair: re.Match[str]) -> str:
+        first, second = pair.groups()
+        is_suspect = fold(first) in suspects or fold(second) in suspects
+        return first if is_suspect and vocabulary.list_terms(first + second) else pair[0]
+
+    return _NEIGHBOURS.sub(join, text)
 
 
 def find_usual_spelling(word: str) -> str:

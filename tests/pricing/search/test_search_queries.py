@@ -10,7 +10,7 @@ from pricing.models import Wine, WineAlias
 from pricing.search import index as search_index
 from pricing.search.pages import BY_PRICE
 from pricing.search.price_limits import find_price_limit
-from pricing.search.query import Query, find
+from pricing.search.query import Query, find, suggest
 from pricing.shopper import Shopper
 from tests.helpers.cast import merchant, wine
 from tests.helpers.pricing.observed import load_rates, make_offer
@@ -244,6 +244,18 @@ def test_a_name_that_is_typed_as_one_word_is_split() -> None:
     search_index.rebuild()
     results = find(Query("mistycove"))
     assert (results.corrected, results.wine_ids) == ("misty cove", ["wn_1"])
+
+
+def test_a_place_that_is_typed_as_two_words_is_joined_unless_they_find_a_wine() -> None:
+    add("rhone", name="Châteauneuf-du-Pape Les Merles")
+    add("graves", name="Château Pape Clément Blanc")
+    add("neuf", name="Château Neuf Rosé")
+    search_index.rebuild()
+    for results in (find(Query("chateau neuf du pape")), suggest("chateau neuf du pape")):
+        assert (results.corrected, results.wine_ids) == ("chateauneuf du pape", ["wn_rhone"])
+    assert find(Query("Château-Neuf-du-Pape merlse")).wine_ids == ["wn_rhone"]
+    assert found("chateau neuf") == "neuf"
+    assert find(Query("chateau pape merles blanc")).corrected == ""
 
 
 def test_a_typo_that_a_shop_shares_is_followed_by_the_wines_in_the_usual_spelling() -> None:
