@@ -80,9 +80,9 @@ def alert_list(request: HttpRequest) -> HttpResponse:
 @require_safe
 def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
     card = find_alert(request, pk)
-    log = get_log(card.alert)
     found = list_found(user_id=user_id(request), alert_id=pk, size=FOUND_SHOWN)[0] if card.found_count else []
     outlook = promises.find_outlook(user_id(request), alert_id=pk)
+    log = get_log(card.alert, outlook.route)
     context = {
         "card": card,
         "alert": card.alert,

@@ -22,8 +22,10 @@ from django.views.decorators.http import require_POST, require_safe
 
 from alerts import labels
 from alerts.deliver.digest import content as digest_content
+from alerts.eligibility import EmailRoute
 from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, Notification
 from alerts.views.person import user_id
+from alerts.views.promises import find_outlook
 from jobs.lib.database import fetch_tuples
 
 PAGE_SIZE = 20
@@ -138,7 +140,7 @@ def count_unread(*, user_id: int) -> int:
 
 
 def list_entries(*, user_id: int, before: str = "") -> tuple[list[InboxEntry], str | None]:
-    """Returns a page, newest first, and the next cursor if any: 4 queries. An invalid cursor gives the first page."""
+    """Returns a page, newest first, and the next cursor if any: 4 or 5 queries. A bad cursor gives the first page."""
     alerts = Notification.objects.filter(alert__user_id=user_id, withdrawn=False).select_related(
         "alert__wine", "vintage"
     )
@@ -146,8 +148,12 @@ def list_entries(*, user_id: int, before: str = "") -> tuple[list[InboxEntry], s
     if (cursor := _parse_cursor(before)) is not None:
         alerts, digests = _before(alerts, "alert", cursor), _before(digests, "digest", cursor)
     alerts = alerts.prefetch_related("channel_deliveries__channel")
+    rows = list(alerts.order_by("-created_at", "-id")[: PAGE_SIZE + 1])
+    # The route matters only to news that waits for a summary.
+    is_any_waiting = any(row.state == Notification.State.COLLECTED for row in rows)
+    route = find_outlook(user_id).route if is_any_waiting else EmailRoute.IMMEDIATE
     entries = [
-        *(_alert_entry(row) for row in alerts.order_by("-created_at", "-id")[: PAGE_SIZE + 1]),
+        *(_alert_entry(row, route) for row in rows),
         *(_digest_entry(row) for row in digests.order_by("-created_at", "-id")[: PAGE_SIZE + 1]),
     ]
     entries.sort(key=lambda entry: (entry.at, entry.kind, entry.pk), reverse=True)
@@ -178,7 +184,7 @@ def _before(rows: QuerySet[Any], kind: str, cursor: tuple[datetime, str, int]) -
     return rows.filter(created_at__lte=at) if kind < cursor_kind else rows.filter(created_at__lt=at)
 
 
-def _alert_entry(row: Notification) -> InboxEntry:
+def _alert_entry(row: Notification, route: EmailRoute) -> InboxEntry:
     deliveries = sorted(row.channel_deliveries.all(), key=lambda delivery: delivery.channel_id)
     return InboxEntry(
         at=row.created_at,
@@ -187,18 +193,18 @@ def _alert_entry(row: Notification) -> InboxEntry:
         text=labels.headline(row),
         url=reverse("alert", args=[row.alert_id]),
         is_unread=row.read_at is None,
-        deliveries=(_email_status(row), *map(_channel_status, deliveries)),
+        deliveries=(_email_status(row, labels.email_status(row, route)), *map(_channel_status, deliveries)),
     )
 
 
 def _digest_entry(row: Digest) -> InboxEntry:
     url = reverse("digest", args=[row.pk])
     text = "Daily summary" if row.days == 1 else "Your week"
-    return InboxEntry(row.created_at, "digest", row.pk, text, url, row.read_at is None, (_email_status(row),))
+    email = _email_status(row, labels.email_state(row))
+    return InboxEntry(row.created_at, "digest", row.pk, text, url, row.read_at is None, (email,))
 
 
-def _email_status(row: Notification | Digest) -> DeliveryStatus:
-    status = labels.email_status(row) if isinstance(row, Notification) else labels.email_state(row)
+def _email_status(row: Notification | Digest, status: str) -> DeliveryStatus:
     return DeliveryStatus("", status, "" if row.is_only_stored else CHIPS.get(row.state, ""))
 
 

@@ -21,6 +21,7 @@ from alerts.cover.offers import AlertOffers
 from alerts.cover.reach import Reach, find_reach
 from alerts.cover.twins import Twins, find_twins
 from alerts.cover.wines import own_alerts_covering
+from alerts.eligibility import EmailRoute
 from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.views import sparklines
@@ -182,6 +183,7 @@ class LogEntry:
     event_id: str
     decision: Decision | None
     notification: Notification | None
+    route: EmailRoute  # of the alert's owner, now
 
     @property
     def price(self) -> Decimal | None:
@@ -205,7 +207,7 @@ class LogEntry:
 
     @property
     def email_status(self) -> str:
-        return labels.email_status(self.notification, decided_price=self.price) if self.notification else ""
+        return labels.email_status(self.notification, self.route, decided_price=self.price) if self.notification else ""
 
 
 class _ShownOffer(NamedTuple):
@@ -286,7 +288,7 @@ def list_alerts_on_wine(*, user_id: int | None, wine: Wine, confirmed: bool, now
     return cards
 
 
-def get_log(alert: Alert) -> list[LogEntry]:
+def get_log(alert: Alert, route: EmailRoute) -> list[LogEntry]:
     """Returns the last LOG_LENGTH events of an alert, newest first: 2 queries."""
     decisions = {row.event_id: row for row in Decision.objects.filter(alert=alert).select_related("wine")[:LOG_LENGTH]}
     notifications = {
@@ -302,11 +304,12 @@ def get_log(alert: Alert) -> list[LogEntry]:
             event_id,
             row,
             notifications.get(event_id),
+            route,
         )
         for event_id, row in decisions.items()
     ]
     entries += [
-        LogEntry(row.created_at, row.new_price, row.currency, row.facts, row.merchant_name, event_id, None, row)
+        LogEntry(row.created_at, row.new_price, row.currency, row.facts, row.merchant_name, event_id, None, row, route)
         for event_id, row in notifications.items()
         if event_id not in decisions
     ]
@@ -323,7 +326,8 @@ def is_last_alert_unsent(log: Sequence[LogEntry]) -> bool:
     """Returns whether the last notification has had no email, and will get none."""
     for entry in log:
         if (row := entry.notification) and not row.withdrawn:
-            return row.state in (Notification.State.UNWANTED, Notification.State.REFUSED)
+            is_settled_unsent = row.state in (Notification.State.UNWANTED, Notification.State.REFUSED)
+            return is_settled_unsent or bool(labels.why_no_summary(row, entry.route))
     return False
 
 

@@ -18,6 +18,7 @@ from alerts.deliver.channels import apprise_services
 from alerts.deliver.channels import services as channels
 from alerts.deliver.digest import generate, surplus
 from alerts.deliver.email import handler as email_handler
+from alerts.eligibility import EmailRoute
 from alerts.matching import reports
 from alerts.models import Alert, AlertMatch, Digest, Notification, ReportDraft
 from alerts.report import drafts
@@ -628,6 +629,6 @@ def test_the_history_of_an_alert_keeps_its_reasons_when_it_loses_its_further_win
 
     edit(alert, any_vintage=False)
     emails()
-    reasons = [entry.reason for entry in get_log(alert) if entry.notification]
+    reasons = [entry.reason for entry in get_log(alert, EmailRoute.IMMEDIATE) if entry.notification]
     assert len(reasons) == 2
     assert all(reasons)

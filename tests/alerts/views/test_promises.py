@@ -6,6 +6,7 @@ from decimal import Decimal
 import pytest
 from django.core import mail
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
 from alerts import services
@@ -57,6 +58,26 @@ def test_an_alert_that_was_not_emailed_says_so_and_why(alice):
     assert "at $154.00. It was not emailed." in shown
     assert "Email not sent. You had turned off alert emails." in shown
     assert "email you" not in shown
+
+
+def test_collected_news_is_promised_for_a_summary_only_while_one_will_come(alice):
+    watched = alert("160")
+    EmailPreference.objects.create(user=person(), frequency="daily")
+    price("154.00")
+    run_pending()
+    paths = (f"/alerts/{watched.pk}", reverse("notifications"))
+    link = unsubscribe_url(request_for(Scope.ALERTS, person()))
+
+    Client().post(link)
+    for path in paths:
+        shown = words(alice.get(path))
+        assert "In your email summary" not in shown
+        assert "Email not sent. You had turned off alert emails." in shown
+    assert "It was not emailed." in words(alice.get(paths[0]))
+
+    Client().post(link, {"undo": "1"})
+    for path in paths:
+        assert "In your email summary" in words(alice.get(path))
 
 
 @pytest.mark.parametrize("sign", ["breaker", "alarm"])
