@@ -177,8 +177,8 @@ class AvailabilityAdmin(ReadOnlyAdmin):
 @admin.register(HeldPrice)
 class HeldPriceAdmin(ReadOnlyAdmin):
     list_display = (
-        *("wine", "merchant", "terms", "cause", "price_usd", "native_price", "native_currency"),
-        *("last_price_usd", "occurred_at", "held_at"),
+        *("wine", "merchant", "price_usd", "last_price_usd", "cause", "terms"),
+        *("native_price", "native_currency", "occurred_at", "held_at"),
     )
     list_filter = ("cause", "merchant")
     list_select_related = ("wine", "merchant")
