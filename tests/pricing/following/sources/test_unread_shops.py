@@ -58,11 +58,11 @@ def test_other_goods_and_what_we_leave_out_on_purpose_do_not_count():
 @pytest.mark.parametrize(
     ("habit", "reason"), [({"size": "Jeroboam"}, UNCLEAR_SIZE), ({"stock": "dostępny"}, "The availability is unclear")]
 )
-def test_a_new_habit_counts_although_its_wines_keep_their_old_prices(habit, reason):
+def test_a_new_habit_counts_although_its_wines_were_matched_before(habit, reason):
     send(*wines(5))
     send(*wines(4, **habit), wines(5)[4], "soap,Jabón,3.00,USD,dostępny", hours=1)
     summary = alarms()["mch_a unread"]
-    assert ("4 of the 5 wines" in summary, reason in summary, len(prices())) == (True, True, 5)
+    assert ("4 of the 5 wines" in summary, reason in summary, len(prices())) == (True, True, 1)
     send(*wines(5), hours=2)
     assert alarms() == {}
 
@@ -100,14 +100,14 @@ def test_a_followed_list_without_a_usable_price_is_a_failed_check(site):
 
     source = follow(serve(*wines(2)))
     failing = (
-        (wines(2, price=""), "No row of the list has a price."),
-        (wines(2, price="0", stock="out of stock"), "No row of the list has a price."),
-        (wines(2, stock="dostępny"), "We could not read any row of the list. The availability is unclear."),
+        (wines(2, price=""), "No row of the list has a price.", 2),
+        (wines(2, price="0", stock="out of stock"), "No row of the list has a price.", 2),
+        (wines(2, stock="dostępny"), "We could not read any row of the list. The availability is unclear.", 0),
     )
-    for failures, (rows, error) in enumerate(failing, start=1):
+    for failures, (rows, error, offers) in enumerate(failing, start=1):
         serve(*rows)
         check(source)
-        assert (source.failures, source.error.startswith(error), len(prices())) == (failures, True, 2)
+        assert (source.failures, source.error.startswith(error), len(prices())) == (failures, True, offers)
 
     serve(*wines(2), *wines(3, year=2018, size="Jeroboam"))
     check(source)
