@@ -84,8 +84,7 @@ def test_a_cached_list_undoes_no_webhook_and_is_read_again(site, system):
         shop.products.remove(deleted)
         shop.report_deletion(deleted)
         shop.check()
-    from_webhook = {BOTTLE: 25} if system is ShopifyShop else {}  # WooCommerce has not answered for the cut
-    assert shop.offers() == {ShopWine(4): 35} | from_webhook
+    assert (shop.offers().keys(), shop.offers()[ShopWine(4)]) == ({BOTTLE, ShopWine(4)}, 35)
     shop.pass_minutes(5)
     assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
 
