@@ -32,6 +32,7 @@ OF_VIEW = {
     "admin:pricing_merchant_add": {"id": "mch_new"},
     "admin:pricing_wine_add": {"id": "wn_new"},
     "admin:pricing_cataloguefile_add": {"upload": b"title,price\nClos Neuf 2016,20.00\n"},
+    "admin:pricing_listing_change": {"other": "wn_4417"},
     "admin:pricing_cataloguesettings_add": {"merchant": "mch_other"},
     "admin:purchases_seller_add": {"merchant": "mch_other", "orders_to": "orders@merchant.example"},
     "admin:purchases_stockitem_add": {

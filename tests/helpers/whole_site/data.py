@@ -154,8 +154,10 @@ def _add_alerts(dana: Client, web_page) -> list[str]:
     AtomFeed.objects.update(paused_at=now)
     deleted = Alert.objects.filter(user=user).exclude(wine="wn_4417").first()
     household.browser("dana").post(f"/alerts/{deleted.pk}/delete")
+    in_euros = cast.alert(owner="dana", wine=cast.wine("in_euros", name="Clos Lointain"), currency="EUR")
     return [
         pasted,
+        f"/alerts/{in_euros.pk}",
         f"/alerts/{deleted.pk}",
         f"/alerts/{met.pk}",
         "/alerts/search?q=montrose",
@@ -230,7 +232,9 @@ def _add_operators_work() -> list[str]:
     sue = cast.person("sue")
     Suppression.objects.create(user=sue, address=sue.email, why="bounced", since=now)
     listed = Listing.objects.exclude(wine=None).first().wine_id
+    unmatched = Listing.objects.create(merchant=merchant, source_id="red", title="Red", name="red", pack=1, size_ml=750)
     return [
+        change_url(Listing, unmatched.pk),
         *(f"/admin/pricing/cataloguefile/{file.pk}/{page}/" for page in ("change", "columns")),
         *(f"/admin/pricing/correction/{page}/{wine.pk}/" for page in ("merge", "family")),
         f"/admin/pricing/correction/move/{listed}/",
