@@ -41,6 +41,12 @@ def test_a_margaux_is_its_producers_wine_wherever_the_word_chateau_stands(form, 
         assert compare(read("Margaux"), first_growth) >= Likeness.LIKELY
 
 
+def test_a_chateau_between_a_producer_and_a_place_may_belong_to_the_producer():
+    assert (
+        compare(read_wine("Calmot Château Margaux", producer="Calmot"), read_wine("Château Margaux")) < Likeness.LIKELY
+    )
+
+
 def test_an_estate_keeps_its_name_beside_its_owner():
     assert compare(read_wine("Château Margaux", producer="Hollin"), read_wine("Château Margaux")) is Likeness.LIKELY
     assert compare(read_wine("Hollin Solenne", producer="Hollin"), read_wine("Solenne")) is Likeness.LIKELY

@@ -49,6 +49,7 @@ def test_zeros_are_counted_in_all_rows_of_a_column_with_very_many_different_coun
     case("a code", without_years("Vintage Code", 2016, 2019, 9999), UNUSED, ASKS),
     case("other years", without_years("Drink from", 2016, 2019, 2020), UNUSED),
     case("few years", without_years("Bin", 2016, 7, 12), UNUSED),
+    case("years in half of the rows", without_years("Bin", 2016, 7, ""), UNUSED),
     case("the names have years", with_columns("Vintage Code: 2016; 2019"), UNUSED),
     case("another column has them", "Wine;Price;Vintage;Bin | Barolo;70;2016;2001", UNUSED),
 )
@@ -65,6 +66,8 @@ def test_years_may_be_the_vintage(data, settings, expected):
     case("a cost", with_columns("Cost: 45; 50"), UNUSED),
     case("a score", with_columns("Score: 60; 65"), UNUSED),
     case("a date", with_columns("Date in: 60; 65"), UNUSED),
+    case("a day", with_columns("Datum: 60; 65"), UNUSED),
+    case("beside a row without a price", "Wine;Price;Promo | Barolo 2016;70;60 | Chablis 2020;POA;65", UNUSED, ASKS),
     case("another currency", with_columns("Promo GBP: 60; 65"), UNUSED),
     case("another size", with_columns("Promo half: 40; 45"), UNUSED),
     case("beside a sale price", with_columns("Sale price: 60; 60", "Promo: 45; 50"), UNUSED),
