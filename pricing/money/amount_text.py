@@ -18,7 +18,7 @@ DASHES = "−–—"
 _PLAIN_MARKS = str.maketrans(dict.fromkeys(SPACES, " ") | dict.fromkeys(APOSTROPHES, "'") | dict.fromkeys(DASHES, "-"))
 _AROUND_SIGN = " -()/:"
 _AMOUNT = re.compile(
-    r"""(?P<before>(?:s?fr|kr)\.\s*|[^0-9.,]*?)
+    r"""(?P<before>(?:s?fr|kr|r[sp]|р|руб|грн|дин|ден)\.\s*|[^0-9.,]*?)
         (?P<number>[.,]?[0-9](?:[0-9.,\ ']*[0-9])?)
         (?:(?P<mark_without_cents>[.,])--?|:-)?     # “12.-”, and in Sweden “12:-”
         (?P<after>[^0-9]*)""",

@@ -52,10 +52,41 @@ CURRENCY_SIGNS: dict[str, frozenset[str]] = {
     )
     for sign in signs.split()
 }
+# These count only beside an amount that stands alone. Elsewhere, “RM” is a grower and “RS” residual sugar.
+_LOCAL_SIGNS = {
+    sign: frozenset(currencies.split())
+    for signs, currencies in (
+        ("tl", "TRY"),
+        ("円", "JPY"),
+        ("元", "CNY TWD"),
+        ("원", "KRW"),
+        ("rm", "MYR"),
+        ("rp", "IDR"),
+        ("rs ₨", "INR LKR MUR NPR PKR SCR"),
+        ("р руб", "RUB BYN"),
+        ("грн", "UAH"),
+        ("дин", "RSD"),
+        ("ден", "MKD"),
+        ("km", "BAM"),
+        ("ksh", "KES"),
+        ("₫", "VND"),
+        ("₱", "PHP"),
+        ("₾", "GEL"),
+        ("₸", "KZT"),
+        ("₦", "NGN"),
+        ("֏", "AMD"),
+        ("₼", "AZN"),
+    )
+    for sign in signs.split()
+}
 # Names that are a currency only after a number: “40 francs”, but not “Cabernet Franc 2019”.
 NAMES = frozenset({"dollar", "dollars", "pound", "pounds", "franc", "francs", "yen", "lei"})
 # Codes and signs that are ordinary words as well: “All prices”, “Top wines”.
-_WORDS = NAMES | {"all", "top", "try", "cup", "pen", "bob", "mad", "gel", "sos", "mop", "cop", "r", "fr", "ft"}
+_WORDS = {
+    *NAMES,
+    *_LOCAL_SIGNS,
+    *("all", "top", "try", "cup", "pen", "bob", "mad", "gel", "sos", "mop", "cop", "r", "fr", "ft"),
+}
 _MARK = re.compile(r"(?:\b(?:us|au?|ca?|hk|s|nz|r|nt))?\$|[€£¥₹₩₽₺₴₪฿]|(?<![^\W_])[^\W\d_]{2,5}(?![^\W_])", re.I)
 
 
@@ -67,7 +98,7 @@ def currencies_of(mark: str, *, own: str = "") -> frozenset[str]:
     sign = fold(mark).strip(" .")
     if own in _OTHER_FRANCS and sign in ("fr", "franc", "francs"):
         return frozenset({own})
-    return CURRENCY_SIGNS.get(sign, frozenset())
+    return CURRENCY_SIGNS.get(sign) or _LOCAL_SIGNS.get(sign, frozenset())
 
 
 def pattern_of(signs: Iterable[str]) -> str:

@@ -15,6 +15,7 @@ from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
 from pricing.tables.headers import BOTTLE
+from pricing.tables.price_words import drop_price_words
 from pricing.text import is_text
 
 MAX_AMOUNT_LENGTH = 40
@@ -49,6 +50,11 @@ def is_amount(cell: str) -> bool:
     """Returns whether a cell is a number, with or without a currency."""
     parts = split_amount(cell) if len(cell) <= MAX_AMOUNT_LENGTH else None
     return parts is not None and parts.is_money
+
+
+def is_price(cell: str) -> bool:
+    """Returns whether a cell is an amount, also one with words such as “IB”."""
+    return is_amount(drop_price_words(cell))
 
 
 def is_count(cell: str) -> bool:
@@ -301,7 +307,7 @@ PRICE = Kind(
     "Price",
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta"),
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta, tarif"),
-    is_amount,
+    is_price,
     is_money=True,
 )
 # Its words say of any amount that it is for one item. headers.py reads “per bottle” and “per case”.
@@ -310,7 +316,7 @@ UNIT_PRICE = Kind(
     "Price of one",
     split_names("unit price, stuckpreis, prix unitaire"),
     split_names("unit, each, ea, einzel, stuck, stk, unitaire, unite, pu, unitario, unidad, cad, stuk, styck"),
-    is_amount,
+    is_price,
 )
 # Its words say of any amount that it is for all bottles of the row.
 ROW_PRICE = Kind(

@@ -47,6 +47,16 @@ def test_a_chateau_between_a_producer_and_a_place_may_belong_to_the_producer():
     )
 
 
+@pytest.mark.parametrize("producer", ["Château", "Calmot Château", "Calmot"])
+def test_any_producer_keeps_the_words_of_its_title(producer):
+    assert "solenne" in read_wine(f"{producer} Solenne", producer=producer).words
+
+
+def test_a_name_that_begins_with_a_place_is_not_only_a_place():
+    with_owner = read_wine("Hollin Château Margaux Solenne", producer="Hollin")
+    assert compare(with_owner, read_wine("Château Margaux Solenne")) is Likeness.LIKELY
+
+
 def test_an_estate_keeps_its_name_beside_its_owner():
     assert compare(read_wine("Château Margaux", producer="Hollin"), read_wine("Château Margaux")) is Likeness.LIKELY
     assert compare(read_wine("Hollin Solenne", producer="Hollin"), read_wine("Solenne")) is Likeness.LIKELY

@@ -61,6 +61,7 @@ from pricing.names.details import find_years, has_year_only_in_remarks
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
 from pricing.tables.headers import PER_CASE, read_name
 from pricing.tables.limits import UnreadableFileError
+from pricing.tables.price_words import WordedPrice, split_price_words
 from pricing.tables.sheets import Row, Sheet, describe_width
 from pricing.tables.text_stream import Text
 from pricing.text import fold
@@ -199,6 +200,12 @@ class RowBuilder:
         if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
             fields["price"] = cells[self.case_place]  # sold only by the case
             unit = PriceUnit(PER_CASE, unit.pack)
+        terms = self.context.terms
+        if not fields["price"][-1:].isdigit() and (worded := _read_price_words(fields["price"], unit)):
+            fields["price"] = worded.amount
+            unit = PriceUnit(worded.per or unit.per, unit.pack)
+            terms = override(terms, worded.terms)
+            fields["tax"], fields["terms"] = to_fields(terms)
         if unit.per == PER_BOTTLE:
             fields["price_per"] = PER_BOTTLE
         if self.categories.places:
@@ -219,7 +226,7 @@ class RowBuilder:
         if self.may_hide and not self._is_for_sale(cells):
             fields["availability"] = NOT_PUBLISHED
         if tax := cells[self.tax_place]:
-            terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
+            terms = override(terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
         raw = RawRow._make((line, *fields.values()))
         raw = self._check_case(raw, cells, name, unit)
@@ -388,6 +395,14 @@ class RowBuilder:
             )
             return RejectedRow(row.line, self.last_field, reason)
         return None
+
+
+def _read_price_words(price: str, unit: PriceUnit) -> WordedPrice | None:
+    """Returns what the words in a price say. If they contradict its row, they stay, so that it is rejected."""
+    worded = split_price_words(price)
+    if worded and worded.per and unit.per not in ("", worded.per):
+        return None
+    return worded
 
 
 def _derive_id(fields: Fields, size: str, details: Sequence[str]) -> str:

@@ -9,7 +9,7 @@ from pricing import labels
 from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.catalogues.readers.cells.prices import is_no_price
 from pricing.catalogues.readers.rows import RawRow
-from pricing.names.damage import DAMAGED
+from pricing.names.damage import describes_damage
 from pricing.tables.headers import BOTTLE
 
 _BOTTLES = re.compile(rf"([0-9]{{1,3}})(?:[.,]0+)?(?: ?(?:{BOTTLE})\.?)?", re.IGNORECASE)
@@ -18,7 +18,7 @@ _PLAIN_PRICE = re.compile(r"(?P<before>[^0-9.,]*)(?P<number>[0-9]{1,9}(?:[.,][0-
 
 
 def apply_remarks(row: RawRow, description: str, minimum: str) -> RawRow:
-    if DAMAGED.search(description):
+    if describes_damage(description):
         return row._replace(unclear=labels.DAMAGED_BOTTLE)
     if row.unclear or is_no_price(row.price) or not re.search(r"[1-9]", minimum):
         return row

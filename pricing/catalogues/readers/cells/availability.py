@@ -48,7 +48,7 @@ HIDDEN_WORDS = frozenset(
     )
 )
 _AUCTION = re.compile(r"a$|au[ck]tion|enchere|subasta|asta$|veiling|auksjon|huutokauppa")
-_UNITS = rf"{BOTTLE}|st|stk|stuck|stuks|pcs|pieces?|units?|unidades|uds|pz|pezzi|kpl"
+_UNITS = rf"{BOTTLE}|st|stk|stuck|stuks|pcs|pieces?|units?|unidades|uds|pz|pezzi|kpl|ks|szt|db|buc|kom|adet|шт|бр|本"
 # Words that change nothing: “only 3 bottles left”, “derzeit nicht mehr lieferbar”, “available in 2-3 days”.
 _FILLERS = re.compile(
     rf"""\b(?:only|left|remaining|currently|temporarily|now|nur|noch|sofort|derzeit|zurzeit|momentan|aktuell|mehr

@@ -17,6 +17,7 @@ from pricing.money import CENT
 from pricing.money.amount_text import NUMBER, amount_of, split_amount
 from pricing.money.currency_marks import currencies_of
 from pricing.money.number_format import NumberStyle, count_decimals
+from pricing.tables.price_words import drop_price_words
 from pricing.text import fold
 
 STORED_DECIMALS = 2  # of an offer's price
@@ -108,7 +109,7 @@ def is_amount(text: str) -> bool:
 @lru_cache(maxsize=20_000)
 def estimate_amount(text: str) -> Decimal:
     """Returns a cell's amount before the file's number format is known, or 0. Use it only to compare cells."""
-    cell = split_amount(text)
+    cell = split_amount(drop_price_words(text))
     if cell is None or not cell.is_money:
         return Decimal(0)
     number = NUMBER.search(cell.number)

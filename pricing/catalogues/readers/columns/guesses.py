@@ -20,7 +20,7 @@ from pricing.names.details import find_years
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, Kind, most, recognize
 from pricing.tables.headers import PER_CASE, PER_LITRE, read_name
-from pricing.tables.kinds import is_amount, is_count
+from pricing.tables.kinds import is_count, is_price
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
 
@@ -139,4 +139,4 @@ def _find_price(columns: list[Column], sheet: Sheet) -> list[Column]:
 def _has_money(column: Column, cells: list[str]) -> bool:
     if column.per == PER_LITRE or read_name(column.name).is_date:
         return False
-    return most(cells, is_amount) and any(map(_MONEY.search, cells))
+    return most(cells, is_price) and any(map(_MONEY.search, cells))

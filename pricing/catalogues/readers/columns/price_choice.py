@@ -12,7 +12,7 @@ from pricing.money.currency_marks import currencies_of
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, most
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
-from pricing.tables.kinds import is_amount
+from pricing.tables.kinds import is_amount, is_price
 from pricing.tables.sheets import Sheet
 
 KIND_OF_UNIT = {PER_BOTTLE: ColumnKind.BOTTLE_PRICE, PER_CASE: ColumnKind.CASE_PRICE}
@@ -50,13 +50,13 @@ def _is_unnamed_price(column: Column, sheet: Sheet) -> bool:
     """Returns whether the name says only how a price is meant, such as “Per bottle”, “£ IB” or “Case”."""
     name = read_name(column.name)
     cells = sheet.values(column.place)
-    if name.bare or column.evidence is Evidence.CHOICE or name.per == PER_LITRE or not most(cells, is_amount):
+    if name.bare or column.evidence is Evidence.CHOICE or name.per == PER_LITRE or not most(cells, is_price):
         return False
     if column.kind in (*PRICE_KINDS, *STOCK_KINDS, ColumnKind.PRICE_PER) and column.evidence is not Evidence.CELLS:
         return False
     if name.is_price_without_word:
         return True
-    is_money = not most(cells, is_pack_cell) and column.kind != ColumnKind.SIZE
+    is_money = most(cells, is_amount) and not most(cells, is_pack_cell) and column.kind != ColumnKind.SIZE
     return is_money and bool(name.per or name.terms != NO_TERMS)
 
 

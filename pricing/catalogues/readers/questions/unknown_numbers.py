@@ -14,7 +14,7 @@ from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.tables.columns import FITTING_SHARE, Column, most
 from pricing.tables.headers import read_name
-from pricing.tables.kinds import OTHER_YEARS, is_amount, is_count, is_vintage, split_names
+from pricing.tables.kinds import OTHER_YEARS, is_count, is_price, is_vintage, split_names
 
 MIN_SOLD_OUT_SHARE = 0.1  # of the rows, for a column of counts to look like the stock
 MAX_PRICE_FACTOR = 2  # between two prices of one wine
@@ -55,11 +55,9 @@ def may_be_vintage(column: Column, sheet: ScannedSheet, layout: Layout) -> bool:
 def may_be_lower_price(column: Column, price: Column, sheet: ScannedSheet) -> bool:
     """Returns whether its amounts are a little below the price, or repeat it: “Special Offer”, “Now”."""
     name = read_name(column.name)
-    if (
-        name.is_date
-        or name.has_word((*NOT_THE_PRICE, *MEASURES))
-        or not any(map(is_amount, sheet.values(column.place)))
-    ):
+    if name.is_date or name.has_word((*NOT_THE_PRICE, *MEASURES)):
+        return False
+    if not any(map(is_price, sheet.values(column.place))):  # saves reading all rows again
         return False
     lower = equal = compared = 0
     for cells in sheet.product_cells():

@@ -25,6 +25,7 @@ def test_a_name_that_may_end_in_a_size_is_no_standard_bottle(ending):
         "Amarone Cl. 15% 2017",
         "Mag Aldaro Rosso",
         "Vouvray 2019 1/2 sec",
+        "Cidre 2019 1/2 doux",
         "Rosso0,75",
         "Rosso CL 2019",
         "Rosso 0,25%",

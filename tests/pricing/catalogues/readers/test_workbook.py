@@ -41,7 +41,7 @@ def test_the_first_visible_sheet_with_a_header_is_read(at_most):
         (154.5, "[$€-407] #,##0.00", "€ 154.5"),
         (154.5, "[$CHF] #,##0.00", "CHF 154.5"),
         (154.5, '_("$"* #,##0.00_)', "$ 154.5"),
-        (154.5, '0.00" per bottle"', "154.5 per bottle"),
+        (154.5, '0.00" per bottle"', "154.5"),
         ("154,50 €", "General", "154,50 €"),
         (None, "General", ""),
         ("=5*10", "General", "#UNCOMPUTED!"),  # no program has computed it: it is not an empty price

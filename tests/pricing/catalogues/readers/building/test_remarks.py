@@ -31,6 +31,11 @@ def without_header(cells):
         ("Low levels of sulphur", "750ml", "50.00", "", "50 for 750 ml"),
         ("[Low level]", "750ml", "50.00", "", "waits: damage"),
         ("[Label torn]", "750ml", "50.00", "", "waits: damage"),
+        ("Frost damaged the crop. Firm", "750ml", "50.00", "", "50 for 750 ml"),
+        ("From the cru Abîmes", "750ml", "50.00", "", "50 for 750 ml"),
+        ("Étiquette abîmée", "750ml", "50.00", "", "waits: damage"),
+        ("Frost reduced the crop. Slightly damaged", "750ml", "50.00", "", "waits: damage"),
+        ("Old vines, damaged label", "750ml", "50.00", "", "waits: damage"),
         ("Undamaged labels", "750ml", "50.00", "0", "50 for 750 ml"),
         ("", "6 x 75cl", "50.00", "1", "50 for 6 x 750 ml"),
         ("", "750ml", "50.00", "12", "600 for 12 x 750 ml"),
@@ -43,6 +48,22 @@ def without_header(cells):
 )
 def test_a_description_and_a_minimum_order_change_the_offer(read, description, size, price, minimum, expected):
     assert read(("A1", "Hollin Barolo", description, "2016", size, price, "yes", "", minimum)) == [expected]
+
+
+def test_a_multiplied_price_keeps_the_decimal_comma_of_its_file():
+    rows = "sku|name|unit-size|price|min-order\n1|Barolo 2016|750ml|50,25|3\n2|Chablis 2020|750ml|1.020,50|\n"
+    assert read_offers(rows) == ["150.75 for 3 x 750 ml", "1020.5 for 750 ml"]
+
+
+def test_a_row_that_waits_keeps_its_reason_beside_a_minimum_order():
+    assert (
+        read_offers("name|unit-size|pack|price|min-order\nBarolo 2016|750ml|some|50|3\n")[0]
+        == "waits: unreadable count"
+    )
+
+
+def test_a_description_that_is_the_only_name_stays_the_name():
+    assert read_offers("description|unit-size|price\nHollin Barolo 2016|750ml|50\n") == ["50 for 750 ml"]
 
 
 def test_another_lists_minimum_may_count_something_else():

@@ -106,6 +106,7 @@ BOTTLE, WAITS = "70 for 750 ml", "waits: question"
     case("an own word", with_columns("Type: Blle; Blle; DBt"), BOTTLE, BOTTLE, WAITS),
     case("the usual own word", with_columns("Type: Std; Std; Std; DBt; Mag"), BOTTLE, BOTTLE, BOTTLE, WAITS, WAITS),
     case("an own word in a few rows", with_columns("Type: ; ; DBt; DBt; Mag"), BOTTLE, BOTTLE, WAITS, WAITS, WAITS),
+    case("an own word in half of the rows", with_columns("Type: DBt; DBt; Blle; Mag"), WAITS, WAITS, BOTTLE, WAITS),
     case("kinds of wine", with_columns("Type: Red; Port; Magnum"), BOTTLE, BOTTLE, WAITS),
 )
 def test_until_the_answer_only_the_rows_of_a_known_list_wait_that_may_have_another_size(data, settings, expected):

@@ -32,6 +32,7 @@ def without_years(column, *cells):
     case("a discount", with_columns("Sconto: 0; 5; 10"), UNUSED),
     case("percentages", with_columns("Sc. %: 0; 5; 10"), UNUSED),
     case("money", with_columns("Extra EUR: 0; 5; 10"), UNUSED),
+    case("litres", with_columns("Size: 75cl; 75cl; 75cl", "Fass l: 0; 225; 500"), UNUSED),
     case("a name for something else", with_columns("Warengruppe: 0; 5; 10"), UNUSED),
     case("another column has the stock", with_columns("Stock: 1; 2; 3", "Esist: 12; 0; 2"), UNUSED),
     case("answered with no", with_columns("Esist: 12; 0; 2"), UNUSED, chosen_columns=choose(esist="")),
@@ -51,6 +52,7 @@ def test_zeros_are_counted_in_all_rows_of_a_column_with_very_many_different_coun
     case("few years", without_years("Bin", 2016, 7, 12), UNUSED),
     case("years in half of the rows", without_years("Bin", 2016, 7, ""), UNUSED),
     case("the names have years", with_columns("Vintage Code: 2016; 2019"), UNUSED),
+    case("no names", "Barcode;Price;Bin | 4006381333931;70;2016 | 5901234123457;70;2019", UNUSED),
     case("another column has them", "Wine;Price;Vintage;Bin | Barolo;70;2016;2001", UNUSED),
 )
 def test_years_may_be_the_vintage(data, settings, expected):
@@ -64,12 +66,14 @@ def test_years_may_be_the_vintage(data, settings, expected):
     case("far below", with_columns("Extra: 5; 12"), UNUSED),
     case("also above", with_columns("Extra: 55; 90; 95"), UNUSED),
     case("a cost", with_columns("Cost: 45; 50"), UNUSED),
+    case("four in five fit", with_columns("Now: 55; 70; 70; 70; 90"), UNUSED, ASKS),
     case("a score", with_columns("Score: 60; 65"), UNUSED),
     case("a date", with_columns("Date in: 60; 65"), UNUSED),
     case("a day", with_columns("Datum: 60; 65"), UNUSED),
     case("beside a row without a price", "Wine;Price;Promo | Barolo 2016;70;60 | Chablis 2020;POA;65", UNUSED, ASKS),
     case("another currency", with_columns("Promo GBP: 60; 65"), UNUSED),
     case("another size", with_columns("Promo half: 40; 45"), UNUSED),
+    case("the settings name the price", with_columns("Promo: 45; 50"), UNUSED, columns={"price": "Price"}),
     case("beside a sale price", with_columns("Sale price: 60; 60", "Promo: 45; 50"), UNUSED),
     case("answered with no", with_columns("Promo: 45; 50"), UNUSED, chosen_columns=choose(promo="")),
 )

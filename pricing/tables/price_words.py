@@ -1,0 +1,52 @@
+"""Splits a cell into its amount and what the words after it say of a price: “£120 IB”, “25 € per bottle”. Pure."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import NamedTuple
+
+from pricing.money.currency_marks import split_currency
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
+from pricing.tables.headers import BOTTLE, PER, PER_BOTTLE, PER_CASE
+from pricing.text import fold
+
+_AMOUNT_AND_WORDS = re.compile(r"([^0-9]{0,10}[0-9](?:[0-9.,'’\s]{0,30}[0-9])?)([^0-9]{2,40})")
+# Not “dozen”, which is also a number, nor “box” or “pack”, which may hold one bottle.
+_CASE = r"case|cs|carton|karton|kiste|caisse|cassa|cartone|caja|doos"
+_UNIT = re.compile(rf"(?:(?:{PER}) |/ ?)(?:(?P<bottle>{BOTTLE})|(?P<case>{_CASE}))|each|ea|")
+
+
+class WordedPrice(NamedTuple):
+    """`amount` keeps its currency. `per` is PER_BOTTLE, PER_CASE or ""."""
+
+    amount: str
+    terms: StatedTerms = NO_TERMS
+    per: str = ""
+
+
+def split_price_words(cell: str) -> WordedPrice | None:
+    """Returns None unless the cell has such words, and we know all of them."""
+    found = _AMOUNT_AND_WORDS.fullmatch(cell)
+    if found and (words := _read_words(found[2])):
+        return words._replace(amount=f"{found[1]} {words.amount}".strip())
+    return None
+
+
+def drop_price_words(cell: str) -> str:
+    worded = split_price_words(cell)
+    return worded.amount if worded else cell
+
+
+@lru_cache(maxsize=500)
+def _read_words(words: str) -> WordedPrice | None:
+    """Returns what follows a number. Its `amount` is only the currency."""
+    terms, without_terms = split_terms(words)
+    currency, rest = split_currency(without_terms)
+    if not currency:  # there is none, or they contradict each other
+        rest = without_terms
+    unit = _UNIT.fullmatch(" ".join(fold(rest).strip(" .,()").split()))
+    if unit is None or (terms == NO_TERMS and not unit[0]):
+        return None
+    per = PER_BOTTLE if unit["bottle"] else PER_CASE if unit["case"] else ""
+    return WordedPrice(currency, terms, per)
