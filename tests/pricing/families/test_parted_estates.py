@@ -1,13 +1,15 @@
 """The upgrade parts the estates that 0.14.0 has joined by a word of their appellation, and emails no false price."""
 
 import pytest
+from django.contrib.admin.models import CHANGE, LogEntry
 from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.corrections import families as family_corrections
 from pricing.corrections import services
-from pricing.models import Correction, Listing, Wine
+from pricing.models import Correction, Listing, Wine, WineAlias
 from pricing.names.listed import MatchedBy
+from tests.helpers import cast
 from tests.helpers.catalogues.price_lists import send
 from tests.helpers.cellars.links import state, typed
 from tests.helpers.families.earlier_matches import matched_earlier, offers
@@ -96,6 +98,23 @@ def test_a_family_that_an_operator_has_joined_stays_together():
     family_corrections.join(
         wine_id=wine_of(GRAND_ALDARO(2015)).pk, other_id=wine_of(ALDARO(2016)).pk, now=timezone.now()
     )
+    upgrade()
+    assert len(families()) == 1
+
+
+def edit_in_admin(wine):
+    LogEntry.objects.log_actions(cast.person().pk, Wine.objects.filter(pk=wine.pk), CHANGE)
+
+
+def share_code(field, code):
+    return lambda _: (Wine.objects.update(**{field: code}), WineAlias.objects.update(**{field: code}))
+
+
+@pytest.mark.parametrize("change", [edit_in_admin, share_code("gtin", "04006381333931"), share_code("lwin", "1000001")])
+def test_a_family_stays_together_if_a_person_has_edited_a_member_or_they_share_a_code(change):
+    sell("a", {ALDARO(2016): 26, GRAND_ALDARO(2015): 22})
+    join_earlier()
+    change(wine_of(ALDARO(2016)))
     upgrade()
     assert len(families()) == 1
 

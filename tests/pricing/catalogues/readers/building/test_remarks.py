@@ -57,9 +57,14 @@ def test_a_multiplied_price_keeps_the_decimal_comma_of_its_file():
 
 def test_a_row_that_waits_keeps_its_reason_beside_a_minimum_order():
     assert (
-        read_offers("name|unit-size|pack|price|min-order\nBarolo 2016|750ml|some|50|3\n")[0]
+        read_offers("name|unit-size|pack|price|min-order\nBarolo 2016|750ml|some|50|1 case\n")[0]
         == "waits: unreadable count"
     )
+
+
+def test_damage_counts_without_a_column_for_the_minimum_and_beside_a_rejected_row():
+    rows = "name|description|unit-size|price\nBarolo 2016|Label torn|750ml|50\n|Label torn|750ml|40\n"
+    assert read_offers(rows) == ["waits: damage", "rejected: title"]
 
 
 def test_a_description_that_is_the_only_name_stays_the_name():

@@ -34,6 +34,7 @@ def without_years(column, *cells):
     case("money", with_columns("Extra EUR: 0; 5; 10"), UNUSED),
     case("litres", with_columns("Size: 75cl; 75cl; 75cl", "Fass l: 0; 225; 500"), UNUSED),
     case("a name for something else", with_columns("Warengruppe: 0; 5; 10"), UNUSED),
+    case("a column that we use", with_columns("ID: 0; 12; 2"), "source_id"),
     case("another column has the stock", with_columns("Stock: 1; 2; 3", "Esist: 12; 0; 2"), UNUSED),
     case("answered with no", with_columns("Esist: 12; 0; 2"), UNUSED, chosen_columns=choose(esist="")),
 )
@@ -53,6 +54,7 @@ def test_zeros_are_counted_in_all_rows_of_a_column_with_very_many_different_coun
     case("years in half of the rows", without_years("Bin", 2016, 7, ""), UNUSED),
     case("the names have years", with_columns("Vintage Code: 2016; 2019"), UNUSED),
     case("no names", "Barcode;Price;Bin | 4006381333931;70;2016 | 5901234123457;70;2019", UNUSED),
+    case("prices", "Wine;Price | Barolo;2016 | Chablis;1999", "price"),
     case("another column has them", "Wine;Price;Vintage;Bin | Barolo;70;2016;2001", UNUSED),
 )
 def test_years_may_be_the_vintage(data, settings, expected):
@@ -79,6 +81,23 @@ def test_years_may_be_the_vintage(data, settings, expected):
 )
 def test_amounts_a_little_below_the_price_may_be_what_customers_pay(data, settings, expected):
     assert read_last_column(data, **settings) == expected
+
+
+def test_a_rival_of_the_price_gets_only_the_question_which_one_is_the_price():
+    data = lines("Wine;Last Offer Price;EUR p/bt | Barolo 2016;70;60")
+    [sheet] = read(data).sheets
+    assert [question.partition(":")[0] for question in sheet.questions] == [
+        "Which column is the price that customers pay"
+    ]
+
+
+def test_a_rejected_row_stays_rejected_under_an_open_question():
+    data = lines("Wine;Price;Esist | Barolo 2016;70;12 | ;60;0")
+    assert read_offers(data, last_sheets=read_sheets(data)) == ["70 for 750 ml", "rejected: title", ASKS]
+
+
+def test_the_examples_of_a_file_that_waits_show_how_we_would_read_its_rows():
+    assert read_offers(lines(with_columns("Esist: 12; 0"))) == ["70 for 750 ml", "70 for 750 ml", ASKS]
 
 
 @cases(
