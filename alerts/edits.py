@@ -7,7 +7,7 @@ reported, so its check finds all that meets it now.
 from __future__ import annotations
 
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from decimal import Decimal
 
 from django.db import OperationalError, transaction
@@ -29,21 +29,17 @@ LOCK_PAUSE_SECONDS = 0.05
 # bottle stays, so that its history says that it was not sent.
 DELETE_WAITING = """
 DELETE FROM alerts_notification
-WHERE alert_id = ANY(%s::bigint[]) AND report_after IS NOT NULL AND is_found_wine
+WHERE alert_id = %s AND report_after IS NOT NULL AND is_found_wine
   AND coalesce(vintage_id, '') <> ALL(%s::text[])
 """
 
 
 def start_anew(alert: Alert, *, kept_ids: Collection[str] = ()) -> None:
     """Outdates the alert's notifications and deletes its matches, except those about the wines with `kept_ids`."""
-    start_all_anew([alert], kept_ids=kept_ids)
-
-
-def start_all_anew(alerts: Collection[Alert], *, kept_ids: Collection[str] = ()) -> None:
-    run(DELETE_WAITING, [[alert.pk for alert in alerts], list(kept_ids)], keep_plan=False)
-    current = Notification.objects.filter(alert__in=alerts, is_outdated=False)
+    run(DELETE_WAITING, [alert.pk, list(kept_ids)], keep_plan=False)
+    current = Notification.objects.filter(alert=alert, is_outdated=False)
     _update(current.exclude(vintage__in=kept_ids), is_outdated=True)
-    AlertMatch.objects.filter(alert__in=alerts).exclude(wine__in=kept_ids).delete()
+    AlertMatch.objects.filter(alert=alert).exclude(wine__in=kept_ids).delete()
 
 
 def convert_amount(amount: Decimal | None, alert: Alert, currency: str) -> Decimal | None:
@@ -60,10 +56,10 @@ def keep_currency_of_history(alerts: Collection[Alert]) -> None:
         Decision.objects.filter(alert__in=of_currency, currency="").update(currency=currency)
 
 
-def select_unsent(alerts: Collection[Alert]) -> QuerySet[Notification]:
-    """Selects the alerts' notifications that wait for their email, summary, push or webhook."""
+def _select_unsent(alert: Alert) -> QuerySet[Notification]:
+    """Selects the alert's notifications that wait for their email, summary, push or webhook."""
     queued = ChannelDelivery.objects.filter(notification=OuterRef("pk"), state=ChannelDelivery.State.QUEUED)
-    return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert__in=alerts, is_outdated=False)
+    return Notification.objects.filter(WAITS_FOR_EMAIL | Exists(queued), alert=alert, is_outdated=False)
 
 
 def find_kept_wines(before: Alert, after: Alert) -> set[str]:
@@ -72,7 +68,7 @@ def find_kept_wines(before: Alert, after: Alert) -> set[str]:
     With a price, the check finds each wine again. Without one, it would miss a drop before a wine's last change.
     """
     has_same_offers = before.shopper("") == after.shopper("") and before.saved_search.low == after.saved_search.low
-    unsent = select_unsent([before])
+    unsent = _select_unsent(before)
     if after.target is not None or not has_same_offers or _may_lack_wines(before, unsent):
         return set()
     unsent_ids = set(unsent.values_list("vintage", flat=True))
@@ -165,11 +161,15 @@ def _may_lack_wines(alert: Alert, unsent: QuerySet[Notification]) -> bool:
     """Returns whether a report may have left some of the alert's wines out of `unsent`, and only counts them."""
     if ReportDraft.objects.filter(owner_id=alert.user_id).exists():
         return unsent.exists()
-    for groups in unsent.filter(more_wines__gt=0).values_list("wine_groups", flat=True):
-        # A report has no groups if all its wines are of this alert.
-        if groups is None or sum(groups.values()) > WINES_PER_ALERT:
-            return True
-    return False
+    return any(map(has_counted, unsent.filter(more_wines__gt=0).values_list("wine_groups", flat=True)))
+
+
+def has_counted(wine_groups: Mapping[str, int] | None) -> bool:
+    """Returns whether some of the wines that a report only counts are of the alert with these groups.
+
+    A report has no groups if all its wines are of one alert.
+    """
+    return wine_groups is None or sum(wine_groups.values()) > WINES_PER_ALERT
 
 
 def _update(notifications: QuerySet[Notification], **columns: bool) -> None:

@@ -15,6 +15,7 @@ from alerts.decide.inputs import WineMemory
 from alerts.decide.market import WineMarket
 from alerts.decide.memories import MatchKey, MemoryWriter
 from alerts.models import Alert, AlertMatch, Notification
+from pricing.money.conversion import original_of
 
 
 def create_first_matches(alert_ids: Collection[int], market: WineMarket) -> None:
@@ -28,7 +29,10 @@ def create_first_matches(alert_ids: Collection[int], market: WineMarket) -> None
     for alert in alerts.values():
         for wine_id in set(offers.wine_ids(alert)):
             email = last_emails.get((alert.pk, wine_id))
-            memory = WineMemory(emailed_price=email.price, emailed_at=email.created_at) if email else WineMemory()
+            memory = WineMemory()
+            if email:
+                emailed_price = market.converter.convert(original_of(email.price, email.currency), alert.currency)
+                memory = WineMemory(emailed_price=emailed_price, emailed_at=email.created_at)
             memory = memory._replace(recheck_at=unreported.get((alert.pk, wine_id)))
             price = market.best_price_before(offers.shopper(alert), wine_id)
             has_fired = alert.state != Alert.State.ARMED if email else alert.state == Alert.State.FIRED

@@ -150,9 +150,10 @@ def _load_stated_prices(alerts: Sequence[LockedAlert], market: WineMarket) -> di
     """Returns the converted prices of last emails as their shops stated them. With one currency it makes no query."""
     currencies = {offer.stated.currency for offer in market.all_offers()}
     emailed = (alert for alert in alerts if alert.emailed_price and not alert.has_matches)
-    alert_ids = [alert.id for alert in emailed if currencies != {alert.currency}]
-    if not alert_ids:
+    own = {alert.id: alert.currency for alert in emailed if currencies != {alert.currency}}
+    if not own:
         return {}
-    sent = Notification.objects.filter(alert__in=alert_ids, withdrawn=False, is_outdated=False)
+    sent = Notification.objects.filter(alert__in=own, withdrawn=False, is_outdated=False)
     newest = sent.order_by("alert_id", "-id").distinct("alert_id").only("alert_id", "new_price", "currency", "offer")
-    return {row.alert_id: original_of(row.price, row.currency) for row in newest if row.facts.original}
+    converted = [row for row in newest if row.facts.original or row.currency != own[row.alert_id]]
+    return {row.alert_id: original_of(row.price, row.currency) for row in converted}

@@ -13,8 +13,8 @@ from alerts.decide.inputs import AlertKind, AlertTerms, OfferNow, WineMemory, Wi
 from alerts.decide.loading import load_market, load_past
 from alerts.decide.market import Viewpoint
 from alerts.models import Alert, Notification
-from alerts.offer_facts import OfferFacts, marked
-from pricing.money.conversion import original_of
+from alerts.offer_facts import OfferFacts
+from pricing.money.conversion import CurrencyAmount, original_of
 
 
 class CurrentPrices:
@@ -48,19 +48,21 @@ class CurrentPrices:
 
     def memory_before(self, row: Notification) -> WineMemory:
         """Returns what the alert would remember of the wine if this notification were still waiting."""
-        facts = row.facts
         return WineMemory(
             is_met=row.was_fired,
-            emailed_price=row.previous_price and marked(row.previous_price, facts.last_original),
+            emailed_price=self._convert(row.stated_previous_price, row.alert),
             emailed_at=row.previous_at,
-            noted_price=self._market.converter.convert(facts.highest, row.currency) if facts.highest else None,
+            noted_price=self._convert(row.facts.highest, row.alert),
             recheck_at=self._market.now,
         )
 
+    def _convert(self, amount: CurrencyAmount | None, alert: Alert) -> Decimal | None:
+        return self._market.converter.convert(amount, alert.currency) if amount else None
+
     def at_todays_rate(self, notification: Notification) -> Decimal:
-        """Returns a notification's price by the latest exchange rates."""
+        """Returns a notification's price in its alert's currency, by the latest exchange rates."""
         stated = original_of(notification.price, notification.currency)
-        return self._market.converter.convert(stated, notification.currency)
+        return self._market.converter.convert(stated, notification.alert.currency)
 
     def highest_accepted(self, notification: Notification) -> Decimal:
         """Returns the alert's target, or for an alert without one the notification's price."""
@@ -71,6 +73,8 @@ class CurrentPrices:
 
     def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price has not changed since, and no other offer is cheaper."""
+        if notification.currency != notification.alert.currency:
+            return False
         offers = self.wine(notification).offers
         price = self.at_todays_rate(notification)
         if not offers or offers[0].price < price:
@@ -84,13 +88,15 @@ class CurrentPrices:
         )
 
     def set_best_offer(self, row: Notification) -> None:
-        """Makes the notification one about the best offer, without saving it."""
+        """Makes the notification one about the best offer, in its alert's currency, without saving it."""
         offer = self.wine(row).best
         facts = self._facts[self._viewpoints[row.pk]]
         assert offer is not None
         row.new_price = offer.price
         row.merchant_name = self._merchant_name(offer)
-        row.offer = facts._replace(last_original=row.facts.last_original, highest=row.facts.highest).to_json()
+        row.offer = facts._replace(last_original=row.stated_previous_price, highest=row.facts.highest).to_json()
+        row.currency = row.alert.currency
+        row.target = row.alert.target
         row.vintage_id = offer.wine_id if offer.wine_id != row.alert.wine_id else None
 
     def _merchant_name(self, offer: OfferNow) -> str:

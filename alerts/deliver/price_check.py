@@ -24,6 +24,7 @@ from alerts.decide.engine import load_repeat_rules
 from alerts.decide.inputs import OfferNow, WineMemory
 from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
 from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
+from alerts.deliver.counted_wines import find_counted_wines_again
 from alerts.deliver.current_prices import CurrentPrices, read_terms
 from alerts.eligibility import is_still_wanted
 from alerts.models import Alert, ChannelDelivery, Notification, was_met
@@ -33,8 +34,11 @@ from pricing.money.amounts import format_price
 
 log = structlog.get_logger(__name__)
 
-# The fields of a notification that describe the offer.
-PRICE_FIELDS = ("new_price", "old_price", "merchant_name", "reason", "occurred_at", "offer", "vintage_id")
+# The fields of a notification that describe the offer. The last two change only after its alert was converted.
+PRICE_FIELDS = (
+    *("new_price", "old_price", "merchant_name", "reason", "occurred_at", "offer", "vintage_id"),
+    *("currency", "target"),
+)
 # `+ 0` keeps the planner from reading the newest notifications of everybody until it finds one of the alert.
 NEWEST = """
 SELECT newest.id FROM unnest(%s::bigint[]) AS alert (id) CROSS JOIN LATERAL (
@@ -118,6 +122,7 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
             else:
                 unsent[row.pk] = reason
         changes.write()
+        find_counted_wines_again(changes.dropped)
     gone_meanwhile = originals.keys() - {row.pk for row in checked}  # withdrawn or deleted
     return unsent | dict.fromkeys(gone_meanwhile, "")
 
@@ -281,6 +286,8 @@ class _Check:
             row.withdrawn = True
         elif not self.by_email:
             return reason
+        if row.state in (Notification.State.QUEUED, Notification.State.COLLECTED):
+            self.changes.dropped.append(row)
         row.state = Notification.State.UNWANTED
         row.settled_at = self.now
         row.unsent_reason = reason[:200]
@@ -295,23 +302,24 @@ class _Check:
         next_row.was_fired &= self.row.was_fired  # a rise between the two stays a reason
         next_row.previous_price = self.row.previous_price
         next_row.previous_at = self.row.previous_at
-        next_row.offer = own._replace(last_original=before.last_original, highest=noted).to_json()
+        next_row.offer = own._replace(last_original=self.row.stated_previous_price, highest=noted).to_json()
         self.changes.notifications[next_row.pk] = next_row
 
 
 @dataclass
 class PriceCheckChanges:
-    """The rows that a price check has changed."""
+    """The rows that a price check has changed. `dropped` are the notifications that it has taken out of emails."""
 
     memories: MemoryWriter
     notifications: dict[int, Notification] = field(default_factory=dict)
     deliveries: dict[int, ChannelDelivery] = field(default_factory=dict)
+    dropped: list[Notification] = field(default_factory=list)
 
     def add_memory(self, row: Notification, memory: WineMemory) -> None:
         if row.is_found_wine:
-            self.memories.add_match([row.alert_id], row.wine_id, memory, row.currency)
+            self.memories.add_match([row.alert_id], row.wine_id, memory, row.alert.currency)
         else:
-            self.memories.add_own([row.alert_id], memory, row.currency)
+            self.memories.add_own([row.alert_id], memory, row.alert.currency)
 
     def write(self) -> None:
         fields = (*PRICE_FIELDS, "state", "settled_at", "withdrawn", "unsent_reason", "was_fired", "previous_price")

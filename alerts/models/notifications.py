@@ -14,6 +14,7 @@ from alerts.models.fields import OFFER_FACTS, money
 from alerts.offer_facts import OfferFacts, marked
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Wine
+from pricing.money.conversion import CurrencyAmount
 
 
 class Decision(models.Model):
@@ -193,3 +194,10 @@ class Notification(models.Model):
     def price(self) -> Decimal:
         """Returns the new price, with the merchant's own amount if it is converted."""
         return marked(self.new_price, self.facts.original)
+
+    @property
+    def stated_previous_price(self) -> CurrencyAmount | None:
+        """Returns the price of the notification before, as its shop stated it."""
+        if self.previous_price is None:
+            return None
+        return self.facts.last_original or CurrencyAmount(self.previous_price, self.currency)

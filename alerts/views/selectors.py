@@ -27,10 +27,11 @@ from alerts.offer_facts import OfferFacts, marked
 from alerts.views import sparklines
 from alerts.views.sparklines import Sparkline
 from alerts.wording import format_percent
+from pricing.currencies.display_currency import latest_converter
 from pricing.history.observations import load_observations
 from pricing.models import Wine
 from pricing.money.amounts import format_original
-from pricing.money.conversion import Converted
+from pricing.money.conversion import Converted, original_of
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import missing_producer
 from pricing.offers.price_steps import best_price_steps
@@ -207,7 +208,10 @@ class LogEntry:
 
     @property
     def email_status(self) -> str:
-        return labels.email_status(self.notification, self.route, decided_price=self.price) if self.notification else ""
+        if self.notification is None:
+            return ""
+        is_comparable = self.currency == self.notification.currency
+        return labels.email_status(self.notification, self.route, decided_price=self.price if is_comparable else None)
 
 
 class _ShownOffer(NamedTuple):
@@ -319,7 +323,13 @@ def get_log(alert: Alert, route: EmailRoute) -> list[LogEntry]:
 def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     """Returns the price of the last notification, with the shop's own amount if the log still has it."""
     sent = (entry.notification for entry in log if entry.notification and not entry.notification.withdrawn)
-    return next((row.price for row in sent if row.new_price == alert.last_notified_price), alert.last_notified_price)
+    for row in sent:
+        if row.currency != alert.currency and not row.is_outdated:
+            return latest_converter().convert(original_of(row.price, row.currency), alert.currency)
+        if row.new_price == alert.last_notified_price:
+            return row.price
+    price: Decimal | None = alert.last_notified_price
+    return price
 
 
 def is_last_alert_unsent(log: Sequence[LogEntry]) -> bool:

@@ -158,6 +158,9 @@ def _restore_price(notification: Notification, stated: dict[str, Any]) -> None:
     notification.merchant_name, notification.reason = stated["merchant_name"], stated["reason"]
     notification.offer, notification.vintage_id = stated.get("offer"), stated.get("vintage_id")
     notification.occurred_at = datetime.fromisoformat(stated["occurred_at"])
+    if "currency" in stated:  # some stored deliveries lack it
+        notification.currency = stated["currency"]
+        notification.target = stated["target"] and Decimal(stated["target"])
 
 
 def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:

@@ -23,7 +23,6 @@ from alerts import labels
 from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.email import suppressions
 from alerts.deliver.email.compose import compose
-from alerts.deliver.email.counted_wines import find_counted_wines_again
 from alerts.deliver.email.found_wines import compose_found_wines, count_wines
 from alerts.deliver.price_check import check_prices, withdraw_unwanted
 from alerts.eligibility import EmailRoute, gets_alert_emails, gets_summaries, has_route, is_wanted_at_once, with_owner
@@ -115,7 +114,6 @@ def on_failure(message: Message) -> None:
 def record(results: Sequence[tuple[Message, str | None]]) -> None:
     """Saves which notifications were sent, refused, left for a summary, or no longer wanted."""
     results_by_ids = [(notification_ids(message), result) for message, result in results]
-    find_counted_wines_again([ids for ids, _ in results_by_ids])
     unsent = _ids_with_result(results_by_ids, None)
     if unsent:
         _leave_for_summaries(unsent)

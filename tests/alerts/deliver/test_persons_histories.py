@@ -4,6 +4,7 @@ MODEL_EXAMPLES=1000 tries that many. A failed history prints its steps: to repla
 """
 
 import os
+from datetime import timedelta
 
 import pytest
 
@@ -213,18 +214,57 @@ def test_no_message_is_false_missed_or_repeated(history, seed):
     history.live(draw_history(seed))
 
 
-@pytest.mark.parametrize("target", [5_000, None])
-def test_wines_that_an_email_only_counted_are_reported_if_all_named_ones_sell_out(history, target):
-    history.live([*begin(IMMEDIATE)[:4], ("send_list", {MALBECS: 6_000}), ("age", 28 * DAY)])
+def reduce_twelve_wines(history, frequency, *ways, target=5_000):
+    """Returns the IDs of the ten wines that an email names. It has not left yet."""
+    history.live([*begin(frequency, *ways)[:4], ("send_list", {MALBECS: 6_000}), ("age", 28 * DAY)])
     history.take("create", "search", target, {"search": "malbec"})
-    history.take("set_away", (EMAIL,))
+    history.take("set_away", (EMAIL,) if frequency == IMMEDIATE else ())
     history.take("change", MALBECS, 4_500)
-    site, now = history.site, history.clock.now
-    named_ids = list(Notification.objects.values_list("vintage", flat=True))
-    withdraw_offers(merchant=site.shop, wine_ids=named_ids, at=now, why="sold out", now=now)
+    return list(Notification.objects.values_list("vintage", flat=True))
 
+
+def sell_out(history, wine_ids):
+    now = history.clock.now
+    withdraw_offers(merchant=history.site.shop, wine_ids=wine_ids, at=now, why="sold out", now=now)
+
+
+def list_emailed_vintages(history, *, days):
+    """Returns the vintages that each email names, from now until so many mornings have passed."""
+    site, clock = history.site, history.clock
     site.set_away(())
-    emails = site.take_messages() + site.take_messages()
-    others = [bottle.vintage for bottle in site.bottles[MALBECS] if bottle.pk not in named_ids]
+    messages = site.take_messages() + site.take_messages()
+    for _ in range(days):
+        clock.now = clock.now.replace(hour=8, minute=0, second=1) + timedelta(days=1)
+        site.write_summaries()
+        messages += site.take_messages() + site.take_messages()
+    return [sorted(line.vintage for line in each.lines) for each in messages if each.way == EMAIL and each.lines]
+
+
+@pytest.mark.parametrize("target", [5_000, None])
+@pytest.mark.parametrize(
+    ("frequency", "ways", "days"), [(IMMEDIATE, (), 0), (IMMEDIATE, (PUSH,), 0), (DAILY, (PUSH,), 3), (WEEKLY, (), 13)]
+)
+def test_wines_that_an_email_only_counted_are_reported_if_all_named_ones_sell_out(
+    history, frequency, ways, days, target
+):
+    named_ids = reduce_twelve_wines(history, frequency, *ways, target=target)
+    sell_out(history, named_ids)
+
+    others = [bottle.vintage for bottle in history.site.bottles[MALBECS] if bottle.pk not in named_ids]
     assert len(others) == 2
-    assert [sorted(line.vintage for line in email.lines) for email in emails] == [others]
+    assert list_emailed_vintages(history, days=days) == [others]
+
+
+@pytest.mark.parametrize(("frequency", "days"), [(IMMEDIATE, 0), (DAILY, 2)])
+def test_counted_wines_are_not_reported_again_if_their_email_keeps_a_named_one(history, frequency, days):
+    named_ids = reduce_twelve_wines(history, frequency)
+    sell_out(history, named_ids[1:])
+    assert [len(vintages) for vintages in list_emailed_vintages(history, days=days)] == [1]
+
+
+def test_counted_wines_outlast_a_pause_that_has_stopped_their_email(history):
+    reduce_twelve_wines(history, IMMEDIATE)
+    history.site.pause("search")
+    assert list_emailed_vintages(history, days=0) == []
+    history.site.resume("search")
+    assert [email.wine_count for email in history.site.take_messages()] == [12]

@@ -1,10 +1,12 @@
 """What the pages say of emails, currencies, channels and Undo is what happens."""
 
+import re
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 import pytest
 from django.core import mail
+from django.db import transaction
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
@@ -12,6 +14,7 @@ from django.utils import timezone
 from alerts import services
 from alerts.cover.found import list_found
 from alerts.deliver.channels import services as channels
+from alerts.deliver.digest.generate import create_summaries
 from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, request_for, unsubscribe_url
 from alerts.models import Alert, AlertMatch, ChannelDelivery, EmailPreference, Notification, Suppression
 from alerts.saved_search import SavedSearch
@@ -19,7 +22,7 @@ from jobs.models import Breaker, Incident
 from jobs.testing import run_pending
 from pricing.currencies.display_currency import latest_converter
 from pricing.money.conversion import CurrencyAmount
-from tests.helpers.cast import alert, person, price, wine
+from tests.helpers.cast import alert, described, person, price, wine
 from tests.helpers.pages.html import Page
 from winecellar.accounts import services as accounts
 
@@ -132,17 +135,92 @@ def test_all_alerts_follow_a_new_currency_once_and_their_history_keeps_its_own(a
         ("USD", 100),
     ]
     assert (search.saved_search.low, paused.state) == (euros(30), "paused")
-    assert [f"below your €{euros(160)}" in email.subject for email in mail.outbox] == [True]
-    assert "€154.00" not in words(alice.get(f"/alerts/{met.pk}"))
+    assert mail.outbox == []
+    shown = words(alice.get(f"/alerts/{met.pk}"))
+    assert "€154.00" not in shown
+    assert f"at ≈ €{euros(154)}" in shown
     assert alice.post("/alerts/convert", {"currency": "EUR", "alert": others.pk}).status_code == 404
 
 
-def test_an_alert_is_not_converted_if_it_would_repeat_another_or_lose_news(alice):
+def test_an_alert_is_not_converted_if_it_would_repeat_another(alice):
     alert("100")
     alert(str(euros(100)), currency="EUR")
-    alert(None, kind="back", recheck_at=timezone.now() + timedelta(hours=1))
-    assert "2 alerts were not converted" in words(alice.post("/alerts/convert", {"currency": "EUR"}, follow=True))
-    assert Alert.objects.filter(currency="USD").count() == 2
+    assert "1 alert was not converted" in words(alice.post("/alerts/convert", {"currency": "EUR"}, follow=True))
+    assert Alert.objects.filter(currency="USD").count() == 1
+
+
+def watch(kind):
+    """Returns an alert for a wine that costs $200."""
+    price("200.00")
+    described(wine())
+    run_pending()
+    request = {
+        "price": services.AlertRequest(target=Decimal(160)),
+        "any drop": services.AlertRequest(kind=Alert.Kind.ANY),
+        "search": services.AlertRequest(target=Decimal(160), search=SavedSearch(wine().producer)),
+    }[kind]
+    bottle = None if request.search else wine()
+    watched = services.create_alert(user=person(), wine=bottle, alert_request=request, now=timezone.now())
+    run_pending()
+    return watched
+
+
+def convert(client):
+    assert "Alert converted to EUR." in words(client.post("/alerts/convert", {"currency": "EUR"}, follow=True))
+
+
+def emailed():
+    run_pending(delayed=True)
+    emails, mail.outbox = mail.outbox, []
+    return [email.body.replace("\u00a0", " ") for email in emails]
+
+
+@pytest.mark.parametrize("kind", ["price", "any drop", "search"])
+def test_a_converted_alert_repeats_no_price_and_measures_the_next_drop_from_it(alice, kind):
+    watch(kind)
+    price("150.00", minutes=1)
+    assert len(emailed()) == 1
+    convert(alice)
+    assert emailed() == []
+    price("147.00", minutes=2)
+    assert emailed() == []
+    price("140.00", minutes=3)
+    assert [f"€{euros(140)}" in body for body in emailed()] == [True]
+
+
+@pytest.mark.parametrize("kind", ["price", "any drop", "search"])
+@pytest.mark.parametrize("frequency", ["immediate", "daily"])
+def test_news_that_waits_comes_once_in_the_new_currency(alice, kind, frequency):
+    EmailPreference.objects.create(user=person(), frequency=frequency)
+    watched = watch(kind)
+    price("150.00", minutes=1)
+    run_pending("price-history", "search-index", "search-alerts", "alert-matching")
+    convert(alice)
+    bodies = emailed()
+    with transaction.atomic():
+        create_summaries([person().pk], day=timezone.now().date(), now=timezone.now())
+
+    (body,) = bodies + emailed()
+    assert f"€{euros(150)}" in body
+    assert (f"€{euros(160)}" in body) == (kind != "any drop")
+    assert not re.search(r"€(150|160|200)\.00|\$160", body)
+    assert "had changed" not in words(alice.get(f"/alerts/{watched.pk}"))
+    price("147.00", minutes=2)
+    emailed()
+    assert Notification.objects.count() == 1
+
+
+def test_news_on_hold_stays_so_when_its_alert_is_converted(alice, settings):
+    settings.ALERT_COOLDOWN = timedelta(hours=6)
+    watched = watch("price")
+    for minute, amount in enumerate(["150.00", "200.00", "151.00"], start=1):
+        price(amount, minutes=minute)
+        emailed()
+    due_at = Alert.objects.get().recheck_at
+    convert(alice)
+    assert emailed() == []
+    assert Alert.objects.get().recheck_at == due_at
+    assert "on hold until" in words(alice.get(f"/alerts/{watched.pk}"))
 
 
 @pytest.mark.parametrize(
