@@ -5,6 +5,7 @@ The other columns of their rows are not stored. Each merchant's next file is rea
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import asdict, replace
 from datetime import datetime
 
@@ -18,9 +19,10 @@ from pricing.models import Listing, Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, has_unknown_size
 from pricing.names.likeness import Likeness, compare
 from pricing.names.listed import ListingDetails, read_listing, with_terms_of_title
-from pricing.names.matching import describe_facts, find_mismatch
+from pricing.names.matching import Description, describe_facts, find_mismatch
 from pricing.names.new_wines import WineProfile
 from pricing.names.stated_terms import NO_TERMS, split_title
+from pricing.names.vocabulary import PLACES, Place, WordKind, list_terms
 from pricing.terms import PLAIN, Terms
 from pricing.text import fold, words
 from winecellar.upgrades.rematching.moves import move_away
@@ -124,6 +126,9 @@ def _new_facts(stored: StoredWine) -> dict[str, str]:
     if founder is None or stored.is_edited or stored.is_sent_by_id:
         return {}
     described = state.describe_stored(founder)
+    origin = {}
+    if _has_origin_of_producers_name(stored, described):
+        origin = {"country": described.facts.country, "region": described.facts.region}
     own = describe_facts(WineProfile(wine.name, wine.producer, wine.colour, wine.country, wine.region), wine)
     if own.clean_title == wine.name and fold(wine.name) != fold(described.facts.name):
         is_like_title = compare(own.name, described.name) >= Likeness.LIKELY
@@ -131,5 +136,23 @@ def _new_facts(stored: StoredWine) -> dict[str, str]:
         # “Corbin Saint-Émilion Grand Cru” is no name for “Grand Corbin”, although it has both words.
         lacks_word = own.name.words < described.name.words <= own.name.spellings
         if is_like_title or (has_other_words and not lacks_word):
-            return {}  # it has the name of its other vintages, or of an earlier title
-    return {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
+            return origin  # it has the name of its other vintages, or of an earlier title
+    changed = {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
+    return changed | origin
+
+
+def _has_origin_of_producers_name(stored: StoredWine, described: Description) -> bool:
+    """Returns whether nothing but the producer's name says where the wine is from, such as Sicily for Vega Sicilia."""
+    origin = (stored.wine.country, stored.wine.region)
+    if origin == (described.facts.country, described.facts.region):
+        return False
+    in_name = [PLACES[place] for place in described.name.producer_places]
+    stated = []
+    for listing in stored.listings:
+        terms = list_terms(f"{listing.category}, {listing.tags}")
+        stated += [PLACES[term.value] for term in terms if term.kind is WordKind.PLACE]
+    return _is_among(origin, in_name) and not _is_among(origin, stated)
+
+
+def _is_among(origin: tuple[str, str], places: Iterable[Place]) -> bool:
+    return any((place.country, place.region) == origin for place in places)
