@@ -46,6 +46,13 @@ def test_she_sees_one_alert_with_the_lower_price_whichever_is_met(alice, site):
     assert len(alice.get("/").context["home"].met_alerts) == 1
 
 
+def test_the_pages_of_both_her_alerts_have_the_best_price_of_either(alice):
+    paths = [reverse("alert", args=[alert.pk]) for alert in Alert.objects.all()]
+    assert ["Best price now $154.00" in text_of(alice.get(path)) for path in paths] == [True, True]
+    cast.price("150.00", minutes=5)
+    assert ["Best price now $150.00" in text_of(alice.get(path)) for path in paths] == [True, True]
+
+
 def test_only_she_sees_her_price_on_the_wines_page(alice):
     assert "has this wine for $154.00" in text_of(alice.get("/wines/wn_4417"))
     for other in (signed_in("bob"), Client()):

@@ -74,6 +74,30 @@ def test_a_screen_reader_hears_how_many_wines_a_shop_has(
 
 
 @pytest.mark.slow
+def test_a_preview_says_which_price_is_that_of_a_case(client: Client, open_shop: OpenShop) -> None:
+    shop = open_shop(count=1)
+    shop.bottles.append(ShopBottle("Cuvée 2 2019 6x75cl", "90.00", "Domaine Essai"))
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
+    drain(SUBSCRIPTIONS)
+    shown = Page(client.get(page.request["PATH_INFO"]).text).words
+    assert "90.00 for a case of 6" in shown
+    assert shown.count("for a case of") == 1
+
+
+@pytest.mark.slow
+def test_a_shop_that_is_followed_again_is_called_by_its_name(client: Client, open_shop: OpenShop) -> None:
+    source = follow(open_shop(count=1))
+    Merchant.objects.update(name="The Corner")
+    staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
+    url = reverse("followed-shop", args=[source.pk])
+    client.post(url, {"act": "remove"}, follow=True)
+    assert "Follow again" in client.get(url).text
+    page = client.post(url, {"act": "follow"}, follow=True)
+    assert [str(each) for each in page.context["messages"]] == ["You now follow The Corner."]
+
+
+@pytest.mark.slow
 def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     page = client.post(reverse("shop-add"), {"address": open_shop().address}, follow=True)
