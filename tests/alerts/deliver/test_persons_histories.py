@@ -262,9 +262,10 @@ def test_counted_wines_are_not_reported_again_if_their_email_keeps_a_named_one(h
     assert [len(vintages) for vintages in list_emailed_vintages(history, days=days)] == [1]
 
 
-def test_counted_wines_outlast_a_pause_that_has_stopped_their_email(history):
+@pytest.mark.parametrize(("turn_off", "turn_on"), [("pause", "resume"), ("delete", "restore")])
+def test_counted_wines_outlast_a_break_that_has_stopped_their_email(history, turn_off, turn_on):
     reduce_twelve_wines(history, IMMEDIATE)
-    history.site.pause("search")
+    getattr(history.site, turn_off)("search")
     assert list_emailed_vintages(history, days=0) == []
-    history.site.resume("search")
+    getattr(history.site, turn_on)("search")
     assert [email.wine_count for email in history.site.take_messages()] == [12]
