@@ -38,7 +38,7 @@ SECOND_FACTOR_ERRORS = {
 
 LINK_SENT = "We sent a link to {email}. Click it to confirm the address."
 LINK_SENT_BEFORE = "We just sent a link to {email}. Check your spam folder, or try again in a few minutes."
-LINK_DELAYED = "Our emails are delayed at the moment. We’ll send the link to {email} as soon as we can."
+LINK_DELAYED = "We’ll send the link to {email} as soon as we can."
 SIGN_UP_ELSEWHERE_ENDED = (
     "A password was chosen for this address in another browser. For your security, it no longer works. "
     "You can set a new one under Account."

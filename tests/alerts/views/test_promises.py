@@ -98,6 +98,7 @@ def test_no_page_says_sent_while_no_email_leaves(alice, sign):
     known, unknown = (words(Client().post("/new-password", {"email": each}, follow=True)) for each in addresses)
     assert known == unknown
     assert "Your email is delayed" in known
+    assert "only if you have an account" in known
     visitor = Client().post("/sign-up", {"email": "new@cellar.example", "password1": "claret-and-port"}, follow=True)
     assert "Your email is delayed" in words(visitor)
     assert "Our emails are delayed" in words(alice.get("/alerts"))
