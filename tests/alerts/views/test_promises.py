@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from alerts import services
 from alerts.cover.found import list_found
+from alerts.deliver.channels import apprise_services
 from alerts.deliver.channels import services as channels
 from alerts.deliver.digest.generate import create_summaries
 from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, request_for, unsubscribe_url
@@ -209,6 +210,20 @@ def test_news_that_waits_comes_once_in_the_new_currency(alice, kind, frequency):
     price("147.00", minutes=2)
     emailed()
     assert Notification.objects.count() == 1
+
+
+def test_a_push_that_waits_comes_in_the_new_currency(alice, monkeypatch):
+    titles = []
+    monkeypatch.setattr(apprise_services, "send", lambda _address, *, title, text: titles.append(title))
+    channels.add_service(user_id=person().pk, address="ntfy://my-wines", now=timezone.now())
+    watch("price")
+    price("150.00", minutes=1)
+    run_pending("alert-matching")
+    convert(alice)
+    run_pending("channel-delivery")
+    (title,) = titles
+    assert f"€{euros(150)} ($150.00)" in title
+    assert f"below your €{euros(160)}" in title
 
 
 def test_news_on_hold_stays_so_when_its_alert_is_converted(alice, settings):
