@@ -215,6 +215,6 @@ def test_a_low_needs_an_earlier_price_and_dearer_vintages_and_shops_are_none():
 def test_adding_the_vintages_to_a_met_alert_reports_only_the_others(wine):
     alert = ask(50, of=wine, currency="GBP")
     assert len(reported()) == 1
-    wider = services.AlertRequest(target=alert.target, any_vintage=True)
+    wider = services.AlertRequest(target=alert.target, currency=alert.currency, any_vintage=True)
     services.change_alert(alert=alert, alert_request=wider, now=timezone.now())
     assert reported() == ["Tempier Bandol 2013 £20.00 at Shop GB, below your £50.00"]
