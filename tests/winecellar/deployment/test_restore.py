@@ -56,7 +56,8 @@ def test_a_restore_brings_back_the_data_and_the_rights(site: Site, role: str) ->
     with psycopg.connect(site.url), pytest.raises(AssertionError, match=r"Stop the site first.*: 1 of"):
         site.run("restore", "--no-input", role=role)
     report = site.run("restore", "--no-input", role=role)
-    assert f"Restored {path}.\nThere are no erasures to repeat.\nNo purchases differ.\nNo memberships differ." in report
+    assert f"Restored {path}.\nThere are no erasures to repeat.\nThe replaced database knew of no access" in report
+    assert "No purchases differ.\nNo memberships differ." in report
     assert site.ask(MERCHANTS) == [(MERCHANT,)]
     assert site.ask(OBJECTS) == before
     (copy,) = site.backups.glob("before-restore-*")
@@ -274,8 +275,9 @@ def test_only_erased_accounts_are_listed_and_not_others_with_their_number() -> N
     Erasure.objects.all().delete()  # the backup is older
     rows[1].joined_at = rows[1].joined_at.replace(year=2020)
     User.objects.bulk_create(rows)
-    assert erasures.find_returned_accounts(known) == [returns.pk]
-    assert erasures.find_returned_accounts(erasures.read_erasures()) == [returns.pk], "a second restore lists it again"
+    assert erasures.deactivate_returned_accounts(known) == [rows[0]]
+    assert list(User.objects.filter(is_active=False)) == [rows[0]]
+    assert erasures.deactivate_returned_accounts(erasures.read_erasures()) == [rows[0]], "a second restore lists it"
 
 
 @pytest.mark.expensive

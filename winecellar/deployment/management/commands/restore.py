@@ -10,8 +10,9 @@ from jobs.lib import database
 from jobs.lib.database.schemas import find_schema
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
+from winecellar.accounts.models import User
 from winecellar.deployment import stored_secrets
-from winecellar.deployment.backups import differences, erasures, restoring, target
+from winecellar.deployment.backups import differences, ended_access, erasures, restoring, target
 from winecellar.deployment.backups.archive import Archive, open_archive
 from winecellar.deployment.backups.commands import BackupCommand
 from winecellar.deployment.backups.programs import BackupError
@@ -59,6 +60,7 @@ class Command(BackupCommand):
                 _confirm()
             known = erasures.read_erasures()
             replaced = differences.read_replaced_records(archive.saved_at)
+            access = ended_access.read_replaced(archive.saved_at)
             if inventory.tables and not no_safety_copy:
                 safety_copy = self._save_present_state(inventory)
             target.refuse_running_site(site)  # it may have started meanwhile
@@ -78,9 +80,11 @@ class Command(BackupCommand):
             restoring.load(open_archive(safety_copy.path), site.schema, rights, self.show_progress)
             restoring.prepare_for_use(rights)
             raise BackupError("Nothing was restored.") from None
-        report = differences.settle(replaced, saved_at=archive.saved_at, now=database.now())
+        returned = erasures.deactivate_returned_accounts(known)
+        report = ended_access.end_again(access, saved_at=archive.saved_at, now=database.now())
+        report += differences.settle(replaced, saved_at=archive.saved_at, now=database.now())
         self.say(f"Restored {archive.path}.")
-        self._list_erasures(archive, known)
+        self._list_erasures(archive, known, returned)
         self.say("\n".join(report))
         self.say("Start the site again. docs/hosting/backup.md says what else to repeat.")
 
@@ -110,13 +114,16 @@ class Command(BackupCommand):
         self.say(safety_copy.describe())
         return safety_copy
 
-    def _list_erasures(self, archive: Archive, known: erasures.KnownErasures) -> None:
-        returned = erasures.find_returned_accounts(known)
+    def _list_erasures(self, archive: Archive, known: erasures.KnownErasures, returned: list[User]) -> None:
         if returned:
             manage = settings.MANAGE_COMMAND.replace(" exec ", " run --rm ")  # the site's container is stopped
-            self.say(f"The backup has brought back {count_of(len(returned), 'erased account')}. Repeat the erasure:")
-            numbers = " ".join(map(str, returned))
+            self.say(f"The backup has brought back {count_of(len(returned), 'erased account')}, now deactivated:")
+            for user in returned:
+                self.say(f"  {user.pk}: {user.email}")
+            numbers = " ".join(str(user.pk) for user in returned)
+            self.say("Repeat the erasure:")
             self.say(f"  {manage} erase_accounts --restored-to '{database.now():%Y-%m-%d %H:%M:%S}' {numbers}")
+            self.say("To keep an account instead, leave out its number, and tick “Active” under People in the admin.")
         if known.since is None or known.since > archive.saved_at:
             self.say(
                 f"The replaced database did not know all erasures since {utc(archive.saved_at)}. Find them in the log"
