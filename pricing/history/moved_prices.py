@@ -1,7 +1,8 @@
 """Moves prices from one wine's history to another's, for corrections.
 
 The message log stays as it is: MovedPrice says which wine an event belongs to now. Events that are still queued are
-appended to their old wine first, and move when the `wine.corrected` behind them is handled.
+appended to their old wine first, and move when the `wine.corrected` behind them is handled. A redriven event
+comes after that message, so it moves in its own batch.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from django.db.models.functions import Cast, Coalesce
 from jobs.errors import PermanentError
 from jobs.lib.database import execute, fetch_tuples
 from jobs.lib.database.schemas import take_lock
-from jobs.messages import Message
+from jobs.messages import Message, dumps
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.subscriptions import Apply
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, WINE_CORRECTED
@@ -26,6 +27,10 @@ from pricing.models import Availability, MovedPrice, PriceHistory, RemovedPrice
 from pricing.terms import PLAIN
 
 CONSUMER = "price-history"
+# Each batch asks this, and JSON is sent faster than a list.
+WINES_OF_MOVED_EVENTS = """
+SELECT logged_wine_id FROM pricing_movedprice WHERE event_id = ANY(ARRAY(SELECT json_array_elements_text(%s::json)))
+"""
 
 
 class WinePriceEvent(NamedTuple):
@@ -129,6 +134,8 @@ def following_corrections(handle: Apply) -> Apply:
 
     def apply(messages: Sequence[Message]) -> None:
         corrected = {message.key for message in messages if message.type == WINE_CORRECTED}
+        moved = fetch_tuples(WINES_OF_MOVED_EVENTS, [dumps([message.event_id for message in messages])])
+        corrected.update(wine_id for (wine_id,) in moved)
         if not corrected:
             handle(messages)
             return

@@ -4,15 +4,21 @@ import io
 import random
 from datetime import timedelta
 from decimal import Decimal
+from unittest.mock import Mock
 
 import pytest
 from django.core.management import call_command
 from django.utils import timezone
 
+from jobs.dead_letters import services as dead_letters
+from jobs.dead_letters.filters import Selection
+from jobs.errors import PermanentError
+from jobs.models import DeadLetter
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.testing import run_pending
 from pricing.corrections.errors import CorrectionError
 from pricing.currencies.display_currency import current_reader
-from pricing.history import reduction_store, removing
+from pricing.history import daily_store, price_history, reduction_store, removing
 from pricing.models import (
     AnyOffer,
     Availability,
@@ -98,6 +104,27 @@ def test_prices_that_are_still_queued_follow_whichever_subscription_is_behind(fi
     work()
     assert (history(A), summary(A)) == ([300], (300, 300))
     assert (history(B), summary(B)) == ([35, 40, 45], (35, 45))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("order", [("price-history", "analytics-rollup"), ("analytics-rollup", "price-history")])
+def test_a_price_that_is_redriven_after_a_merge_goes_to_the_wine_that_stays(order, monkeypatch):
+    sell("x", A, 140, days_ago=20)
+    with monkeypatch.context() as broken:
+        broken.setattr(price_history, "_append", Mock(side_effect=PermanentError("a bug")))
+        broken.setattr(daily_store, "_save", Mock(side_effect=PermanentError("a bug")))
+        with pytest.raises(PermanentError):
+            run_pending()
+    sell("x", A, 180, days_ago=10)
+    merge()
+    run_pending()
+    for name in order:
+        selection = Selection(ids=(DeadLetter.objects.get(subscription_name=name).pk,))
+        kind = DeadLetterDecision.REDRIVE
+        dead_letters.redrive(selection=selection, kind=kind, by="dora", note="mended", now=timezone.now())
+        run_pending()
+    assert (history(A), history(B)) == ([], [140, 180])
+    assert (summary(A), summary(B)) == ((None, None), (140, 180))
 
 
 @pytest.mark.slow
