@@ -49,7 +49,7 @@ class Alarm:
     opens_after  the setting that says how long the condition must hold
     symptom_of   the alarms that explain this one if they are about the same subject, or one that it depends on. While
                  such an incident is open, this one is listed there and notifies nobody
-    continues    the earlier stage of the same problem. If that one is acknowledged, this one sends no email
+    continues    the earlier stage of the same problem. This one replaces it, and needs its own acknowledgement
     """
 
     title: str

@@ -62,8 +62,7 @@ def _is_wanted(incident: Incident, change: Change, channel: Channel) -> bool:
         return bool(settings.ALARM_WEBHOOK_URL)
     if incident.alarm == SITE_WAS_OFF and change != Change.OPENED:  # its first email says that it is over
         return False
-    is_known = change == Change.OPENED and incident.acknowledged_at is not None
-    return bool(settings.ALARM_MAIL_TO) and change != Change.ACKNOWLEDGED and not is_known
+    return bool(settings.ALARM_MAIL_TO) and change != Change.ACKNOWLEDGED
 
 
 def remind(incident: Incident, now: datetime) -> None:
@@ -124,7 +123,8 @@ def send_pending(now: datetime) -> int:
             )
             continue
         IncidentNotification.objects.filter(pk=notification.pk).update(notified_at=Now(), sending_until=None)
-        Incident.objects.filter(pk=notification.incident_id, notified_at=None).update(notified_at=Now())
+        if notification.change in {Change.OPENED, Change.REMINDER}:  # the others are not about the problem
+            Incident.objects.filter(pk=notification.incident_id, notified_at=None).update(notified_at=Now())
         sent += 1
     return sent
 

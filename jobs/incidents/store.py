@@ -177,23 +177,16 @@ class _Evaluation:
 
     def _open(self, incident: Incident) -> None:
         """Opens an incident. Those of one alarm that open at the same time are one, as they probably have one cause."""
-        earlier = self._earlier_stage(incident)
-        if earlier and earlier.acknowledged_at:
-            incident.acknowledged_at, incident.acknowledged_by = self._now, earlier.acknowledged_by
-        elif not incident.notifications.filter(change=Change.OPENED).exists():  # unless announced before its cause
+        if not incident.notifications.filter(change=Change.OPENED).exists():  # unless announced before its cause
             together = self._opening.setdefault(incident.alarm, [])
             together.append(incident)
             if len(together) > 1:
                 self._attach(incident, together[0])
                 return
         incident.cause, incident.opened_at = None, incident.opened_at or self._now
-        incident.save(update_fields=["cause", "opened_at", "acknowledged_at", "acknowledged_by"])
+        incident.save(update_fields=["cause", "opened_at"])
         notifications.create_notifications(incident, Change.OPENED)
         self.changed.append(incident)
-
-    def _earlier_stage(self, incident: Incident) -> Incident | None:
-        alarm = all_alarms().get(incident.alarm)
-        return self._incidents.get((alarm.continues, incident.subject)) if alarm else None
 
 
 def _save_condition(incident: Incident | None, condition: Condition, now: datetime) -> Incident:

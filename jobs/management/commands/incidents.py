@@ -4,6 +4,7 @@ from typing import Any
 
 from django.core.management.base import CommandError
 
+from jobs.dead_letters.selectors import username
 from jobs.incidents import store as incidents_store
 from jobs.incidents.runbooks import runbook_path
 from jobs.incidents.selectors import current_state, last_checked_at, list_symptoms, open_incidents
@@ -38,7 +39,7 @@ class Command(QueueCommand):
         found = open_incidents().order_by("id")
         describe = partial(current_state, now=database.now(), checked_at=last_checked_at())
         for i in found:
-            seen = f", acknowledged by {i.acknowledged_by}" if i.acknowledged_at else ""
+            seen = f", acknowledged by {username(i.acknowledged_by)}" if i.acknowledged_at else ""
             text = describe(i).description
             self.stdout.write(f"{i.pk:>6}  {i.severity}  {i.alarm}, {i.subject}: {text}")
             for symptom in (each for each in list_symptoms(i) if not each.closed_at):

@@ -260,16 +260,16 @@ def test_a_page_that_nobody_acknowledges_is_repeated_less_and_less_often(site: W
 
 
 @pytest.mark.expensive
-def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page(site: WatchedSite, send: Any) -> None:
+def test_the_urgent_email_is_sent_although_the_warning_was_acknowledged(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
     site.monitor_for(minutes=3)
     assert site.subjects == ["strict is behind"]
     incidents_store.acknowledge(incident_id=Incident.objects.get(alarm="queue-behind").pk, by="dora")
-    site.monitor_for(minutes=90)
-    assert site.subjects == ["strict is behind"]
+    site.monitor_for(minutes=20)
+    assert site.subjects == ["strict is behind", "strict is late"]
     late = Incident.objects.get(alarm="queue-late")
-    assert (late.state, late.acknowledged_by) == ("acknowledged", "dora")
+    assert (late.state, late.acknowledged_by) == ("open", "")
 
 
 @pytest.mark.expensive
