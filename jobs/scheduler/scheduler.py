@@ -1,7 +1,7 @@
 """Plans slots, recovers crashed runs and starts runs. `manage.py run_scheduler` may run on any number of hosts.
 
-Guarantee: each nominal slot since the job was first seen gets exactly one row, from however many schedulers. Decisions
-are in the database before anything follows from them, so any other scheduler can continue.
+Guarantee: a slot gets at most one row, from however many schedulers, and only the older missed slots of a long downtime
+get none. Decisions are in the database before anything follows from them, so any other scheduler can continue.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ log = Logger(__name__)
 CHECK_PROCESSES_SECONDS = 0.5
 MAX_SLOTS_PER_TRANSACTION = 5_000
 MAX_LOGGED_SLOTS = 20
+MISSED_SLOTS_RECORDED = 100  # at least, for each job. Rows for a month of all slots would delay the first run
 
 
 class Scheduler:
@@ -124,15 +125,16 @@ def plan_due_slots(job: Job, *, now: datetime) -> list[PlannedSlot]:
         if state is None:
             return []
         newest = cron.latest_slot(state.cron, now, state.zone)
-        first = state.planned_until + timedelta(microseconds=1)
-        slots = list(islice(cron.slots_between(state.cron, first, newest, state.zone), MAX_SLOTS_PER_TRANSACTION))
-        if not slots:
-            return []
         is_on_time = now - newest <= settings.SCHEDULE_LATE_AFTER
         caught_up_from = now
         if job.catch_up.most:
             missed = job.catch_up.most if is_on_time else job.catch_up.most - 1
             caught_up_from = cron.latest_slot(state.cron, newest, state.zone, back=missed)
+        recorded_from = newest - MISSED_SLOTS_RECORDED * cron.longest_gap(state.cron, state.zone)
+        first = max(state.planned_until + timedelta(microseconds=1), min(recorded_from, caught_up_from))
+        slots = list(islice(cron.slots_between(state.cron, first, newest, state.zone), MAX_SLOTS_PER_TRANSACTION))
+        if not slots:
+            return []
         planned = rules.plan_slots(
             slots,
             newest=newest,
