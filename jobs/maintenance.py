@@ -32,15 +32,29 @@ MAX_PARTITIONS = 1_024
 REPLAY_BATCH = 5_000
 
 
-def pause(*, name: str) -> None:
-    """Pauses a subscription within one poll interval. Messages in flight are finished."""
-    Subscription.objects.filter(name=name, paused_at__isnull=True).update(paused_at=Now())
+def pause(*, name: str, by: str = "") -> None:
+    """Pauses a subscription within one poll interval. Messages in flight are finished.
+
+    `by` names the operator for the audit log. It is empty for a pause that is a step of another action.
+    """
+    with transaction.atomic():
+        changed = Subscription.objects.filter(name=name, paused_at__isnull=True).update(paused_at=Now())
+        if changed and by:
+            _write_audit("pause", name, by=by, note="Paused.")
     log.info("subscription.paused", subscription=name)
 
 
-def resume(*, name: str) -> None:
-    Subscription.objects.filter(name=name).update(paused_at=None)
+def resume(*, name: str, by: str = "") -> None:
+    with transaction.atomic():
+        changed = Subscription.objects.filter(name=name, paused_at__isnull=False).update(paused_at=None)
+        if changed and by:
+            _write_audit("resume", name, by=by, note="Resumed.")
     log.info("subscription.resumed", subscription=name)
+
+
+def _write_audit(action: str, name: str, *, by: str, note: str) -> None:
+    selection = f"subscription {name}"
+    store.write_audit(by=by, action=f"subscription-{action}", selection=selection, ids=[], note=note, details={})
 
 
 def limit(*, name: str, **limits: float | None) -> None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from itertools import islice
+from typing import Any
 
 from django.contrib import admin, messages
 from django.db import transaction
@@ -12,9 +14,11 @@ from django.utils.safestring import SafeString
 
 from jobs.admin.base import QueueAdmin
 from jobs.admin.charts import draw_durations
+from jobs.conf import settings
+from jobs.dead_letters.selectors import username
 from jobs.lib import database
 from jobs.lib.time_format import span, utc
-from jobs.models import JobRun, ScheduledJob
+from jobs.models import JobRun, Process, ScheduledJob
 from jobs.scheduler import control, cron
 from jobs.scheduler.job import load_schedule
 
@@ -52,7 +56,7 @@ class ScheduledJobAdmin(QueueAdmin):
     @admin.display(description="last run")
     def last_run(self, job: ScheduledJob) -> str:
         run = job.runs.exclude(outcome=JobRun.Outcome.WAITING).first()
-        return f"{utc(run.scheduled_for)}: {run.outcome_label}" if run else "none yet"
+        return f"{utc(run.started_at or run.scheduled_for)}: {run.outcome_label}" if run else "none yet"
 
     @admin.display(description="duration")
     def took(self, job: ScheduledJob) -> str:
@@ -87,43 +91,53 @@ class ScheduledJobAdmin(QueueAdmin):
     def pause(self, request: HttpRequest, queryset: QuerySet[ScheduledJob]) -> None:
         for job in queryset:
             with transaction.atomic():
-                paused = control.pause(job=job.name)
+                paused = control.pause(job=job.name, by=str(request.user.pk))
                 if paused:
                     self.log_change(request, job, "Paused.")
             if paused:
-                self.message_user(request, f"{job} is paused. Its runs are skipped, and its alarm stays active.")
+                self.message_user(request, f"The job {job} is paused. Its runs are skipped, and its alarm stays on.")
             else:
-                self.message_user(request, f"{job} is already paused.", messages.WARNING)
+                self.message_user(request, f"The job {job} is already paused.", messages.WARNING)
 
     @admin.action(description="Resume", permissions=["operate"])
     def resume(self, request: HttpRequest, queryset: QuerySet[ScheduledJob]) -> None:
         for job in queryset:
             with transaction.atomic():
-                resumed = control.resume(job=job.name)
+                resumed = control.resume(job=job.name, by=str(request.user.pk))
                 if resumed:
                     self.log_change(request, job, "Resumed.")
             if resumed and job.retired_at:
-                self.message_user(request, f"{job} is no longer paused. It is done, so no run is planned.")
+                self.message_user(request, f"The job {job} is no longer paused. It is done, so no run is planned.")
             elif resumed:
-                self.message_user(request, f"{job} is active again. Its next run is at {self.next_slot(job)}.")
+                self.message_user(request, f"The job {job} is active again. Its next run is at {self.next_slot(job)}.")
             else:
-                self.message_user(request, f"{job} is not paused.", messages.WARNING)
+                self.message_user(request, f"The job {job} is not paused.", messages.WARNING)
 
     @admin.action(description="Run now", permissions=["operate"])
     def run_now(self, request: HttpRequest, queryset: QuerySet[ScheduledJob]) -> None:
         for job in queryset:
             declared = load_schedule().get(job.name)
             if declared is None:
-                self.message_user(request, f"{job} does not exist in the running version of the code.", messages.ERROR)
+                self.message_user(request, f"The running version of the code has no job {job}.", messages.ERROR)
                 continue
             with transaction.atomic():
                 slot = control.run_now(job=declared, by=str(request.user.pk), now=database.now())
                 if slot:
-                    self.log_change(request, job, f"Started the run of {utc(slot)}.")
-            if slot:
-                self.message_user(request, f"{job} starts within seconds, as the run of {utc(slot)}.")
-            else:
-                self.message_user(request, f"{job} is already running.", messages.WARNING)
+                    self.log_change(request, job, f"Requested the run of {utc(slot)}.")
+            self.message_user(request, *_describe_request(job, slot))
+
+
+def _describe_request(job: ScheduledJob, slot: datetime | None) -> tuple[str, int]:
+    """Returns the message after “Run now”, and its level. `slot` is None if that run was waiting or running already."""
+    heard_since = database.now() - settings.PROCESS_SILENT_AFTER
+    if slot is None and job.runs.filter(outcome=JobRun.Outcome.RUNNING).exists():
+        return f"The job {job} is already running.", messages.WARNING
+    if not Process.objects.filter(kind=Process.Kind.SCHEDULER, beat_at__gte=heard_since).exists():
+        command = f"{settings.MANAGE_COMMAND} run_scheduler"
+        return f"No scheduler is running, so the run of {job} is waiting. Start one: {command}", messages.WARNING
+    if slot is None:
+        return f"The job {job} is already waiting for its turn.", messages.WARNING
+    return f"The job {job} starts within seconds, as the run of {utc(slot)}.", messages.INFO
 
 
 @admin.register(JobRun)
@@ -131,6 +145,13 @@ class JobRunAdmin(QueueAdmin):
     list_display = ("slot", "job", "result", "took", "progress", "reason")
     list_filter = ("job", "outcome", "origin")
     ordering = ("-scheduled_for", "job")
+
+    def get_fields(self, request: HttpRequest, obj: JobRun | None = None) -> list[Any]:
+        return ["asker" if name == "asked_by" else name for name in super().get_fields(request, obj)]
+
+    @admin.display(description="asked by")
+    def asker(self, run: JobRun) -> str:
+        return username(run.asked_by) if run.asked_by else "–"
 
     @admin.display(description="scheduled for", ordering="scheduled_for")
     def slot(self, run: JobRun) -> str:

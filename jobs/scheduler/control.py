@@ -7,6 +7,9 @@ from contextlib import AbstractContextManager
 from datetime import date, datetime, time
 from zoneinfo import ZoneInfo
 
+from django.db import transaction
+
+from jobs.dead_letters.store import write_audit
 from jobs.lib.logs import Logger
 from jobs.lib.time_format import read_time
 from jobs.scheduler import cron, store, task_runs
@@ -20,16 +23,22 @@ class JobRunningError(Exception):
     """The job is already running. The message says which slot, and where."""
 
 
-def pause(*, job: str) -> bool:
+def pause(*, job: str, by: str) -> bool:
     """Skips the job's slots until it is resumed; a current run continues. Returns False if it was paused already."""
-    changed = store.set_paused(job, paused=True)
+    with transaction.atomic():
+        changed = store.set_paused(job, paused=True)
+        if changed:
+            write_audit(by=by, action="job-pause", selection=f"job {job}", ids=[], note="Paused.", details={})
     log.info("job.paused", job=job)
     return changed
 
 
-def resume(*, job: str) -> bool:
+def resume(*, job: str, by: str) -> bool:
     """Continues with the next slot. Skipped slots are not caught up. Returns False if the job was not paused."""
-    changed = store.set_paused(job, paused=False)
+    with transaction.atomic():
+        changed = store.set_paused(job, paused=False)
+        if changed:
+            write_audit(by=by, action="job-resume", selection=f"job {job}", ids=[], note="Resumed.", details={})
     log.info("job.resumed", job=job)
     return changed
 

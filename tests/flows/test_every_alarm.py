@@ -223,7 +223,7 @@ def the_clock_is_a_day_ahead_and_is_corrected(site, request):
 
 @opens("job-overdue")
 def the_valuation_stays_paused(site, request):
-    control.pause(job="value-cellars")
+    control.pause(job="value-cellars", by="dora")
     site.run_for(27 * HOUR, 9 * HOUR)
 
 

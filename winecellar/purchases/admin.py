@@ -20,6 +20,7 @@ from django.urls import path
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin
+from jobs.dead_letters.selectors import usernames
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from pricing.currencies.price_field import LONGEST_TEXT, read_typed_price
@@ -145,11 +146,13 @@ class PurchaseAdmin(ReadOnlyAdmin):
     ) -> HttpResponse:
         """Shows a purchase with its log, money, emails and disputes."""
         purchase = self._get_purchase(request, object_id)
+        entries = Entry.objects.filter(purchase=purchase)
+        names = usernames([entry.by for entry in entries])
         return self._render(
             request,
             "detail",
             purchase,
-            entries=Entry.objects.filter(purchase=purchase),
+            entries=[(entry, names[entry.by]) for entry in entries],
             money=Money.objects.filter(purchase=purchase),
             emails=PurchaseMail.objects.filter(purchase=purchase),
             disputes=Dispute.objects.filter(purchase=purchase),

@@ -26,7 +26,9 @@ class Command(QueueCommand):
     def add_arguments(self, parser: ArgumentParser) -> None:
         actions = parser.add_subparsers(dest="action", title="actions", metavar="ACTION")
         for action, text in [("pause", "stop processing a subscription"), ("resume", "continue processing")]:
-            actions.add_parser(action, help=text).add_argument("name")
+            switch = actions.add_parser(action, help=text)
+            switch.add_argument("name")
+            switch.add_argument("--by", default="", help="your name, for the audit log")
         retry = actions.add_parser("retry", help="close a circuit breaker and send waiting messages now")
         retry.add_argument("breaker", help="the name of the circuit breaker, for example mail")
         limit = actions.add_parser("limit", help="set limits; 'route' restores the value in the code")
@@ -71,9 +73,9 @@ class Command(QueueCommand):
     def _act(self, action: str | None, options: dict[str, Any]) -> None:
         match action:
             case "pause":
-                maintenance.pause(name=options["name"])
+                maintenance.pause(name=options["name"], by=options["by"] or "command")
             case "resume":
-                maintenance.resume(name=options["name"])
+                maintenance.resume(name=options["name"], by=options["by"] or "command")
             case "retry":
                 if not circuit_breaker.close(options["breaker"]):
                     raise ValueError(f"No open circuit breaker is called {options['breaker']}.")

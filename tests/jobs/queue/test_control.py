@@ -16,7 +16,7 @@ from django.utils import timezone
 from jobs import maintenance, scheduled_jobs
 from jobs.errors import PermanentError
 from jobs.messages import Message, NewMessage
-from jobs.models import Delivery, JobRun, PastDelivery, ProcessedMessage, Subscription
+from jobs.models import AuditEntry, Delivery, JobRun, PastDelivery, ProcessedMessage, Subscription
 from jobs.outbox import publish
 from jobs.queue import Partition, leases
 from jobs.queue import months as queue_months
@@ -373,3 +373,10 @@ def test_months_of_the_log_are_made_ahead_and_dropped_after_their_time(queue_db:
     assert f"jobs_message_{today:%Y_%m}" in months
     assert len(months) >= 4
     queue_months.ensure_message_partitions()
+
+
+def test_an_operators_pause_is_in_the_audit_log_once(send: Any) -> None:
+    for action in ("pause", "pause", "resume", "resume"):
+        run(action, "strict", "--by", "pausing dora")
+    entries = AuditEntry.objects.filter(by="pausing dora").order_by("id").values_list("action", "selection")
+    assert list(entries) == [(f"subscription-{action}", "subscription strict") for action in ("pause", "resume")]

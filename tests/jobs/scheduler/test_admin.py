@@ -7,12 +7,15 @@ from django.contrib.admin.models import LogEntry
 from django.contrib.auth.models import Permission
 from django.test import Client
 
+from jobs.admin.base import change_url
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import Condition, Severity
 from jobs.lib import database
-from jobs.models import Incident, JobRun, ScheduledJob
+from jobs.lib.time_format import utc
+from jobs.models import AuditEntry, Incident, JobRun, ScheduledJob
+from jobs.processes import registry
 from tests.helpers.cast import with_app
-from tests.helpers.jobs.scheduler.runs import DAY, HOUR, Inline, T, known_since, only, scheduler
+from tests.helpers.jobs.scheduler.runs import DAY, HOUR, Held, Inline, T, known_since, only, scheduler
 from winecellar.accounts.models import User
 
 
@@ -53,7 +56,8 @@ def test_a_jobs_page_shows_its_policy_its_next_slots_and_its_durations(charlie: 
     assert "ran (caught up after a missed time)" in page
     assert "style=" not in page.split("<svg")[1].split("</svg>")[0]
     listed = charlie.get("/admin/jobs/scheduledjob/").content.decode()
-    assert "2026-03-16 02:00 UTC: ran (caught up after a missed time)" in listed
+    started_at = JobRun.objects.filter(job="nightly-each").first().started_at
+    assert f"{utc(started_at)}: ran (caught up after a missed time)" in listed
     assert "none yet" in listed
 
 
@@ -80,13 +84,25 @@ def test_an_operator_pauses_resumes_and_runs_now_and_each_is_on_the_audit_log(ch
     assert ScheduledJob.objects.get(name="nightly").paused_at
     assert "is active again. Its next run is at" in act(charlie, "scheduledjob", "resume", "nightly")
     assert "is not paused" in act(charlie, "scheduledjob", "resume", "nightly")
-    assert "starts within seconds" in act(charlie, "scheduledjob", "run_now", "nightly")
-    assert "is already running" in act(charlie, "scheduledjob", "run_now", "nightly")
+    registry.record_heartbeat("scheduler", "host:1")
+    assert "The job nightly starts within seconds" in act(charlie, "scheduledjob", "run_now", "nightly")
+    assert "is already waiting" in act(charlie, "scheduledjob", "run_now", "nightly")
     assert [entry.change_message for entry in LogEntry.objects.order_by("id")][:2] == ["Paused.", "Resumed."]
     assert LogEntry.objects.count() == 3
     scheduler(only(schedule, "nightly"), Inline()).step(database.now())
     run = JobRun.objects.get(outcome="ran")
     assert (run.origin, run.asked_by) == ("by_hand", str(User.objects.get().pk))
+    assert '<div class="readonly">charlie@winecellar.example' in charlie.get(change_url(JobRun, run.pk)).text
+    audited = AuditEntry.objects.filter(selection="job nightly", by=run.asked_by).order_by("id")
+    assert [entry.action for entry in audited] == ["job-pause", "job-resume"]
+
+
+@pytest.mark.slow
+def test_run_now_says_that_the_run_waits_for_a_scheduler(charlie: Client, schedule: Any) -> None:
+    for _ in range(2):
+        assert "No scheduler is running, so the run of nightly" in act(charlie, "scheduledjob", "run_now", "nightly")
+    scheduler(only(schedule, "nightly"), Held()).step(database.now())
+    assert "is already running" in act(charlie, "scheduledjob", "run_now", "nightly")
 
 
 @pytest.mark.slow

@@ -90,7 +90,7 @@ def test_a_requested_run_starts_even_if_the_job_ran_or_is_paused(schedule: Any) 
     known_since("nightly", T - HOUR)
     one = scheduler(only(schedule, "nightly"))
     one.step(T)
-    control.pause(job="nightly")
+    control.pause(job="nightly", by="dora")
     assert control.run_now(job=schedule["nightly"], by="charlie", now=T + HOUR) == T
     assert control.run_now(job=schedule["nightly"], by="dora", now=T + HOUR) is None, "it waits already"
     one.step(T + HOUR)

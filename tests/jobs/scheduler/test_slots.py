@@ -66,16 +66,15 @@ def test_slots_missed_while_no_scheduler_ran_are_treated_as_written(
 
 
 @pytest.mark.slow
-def test_after_three_days_down_every_minute_has_its_row_and_the_latest_runs_once(
+def test_after_three_days_down_the_last_minutes_have_their_rows_and_the_latest_runs_once(
     schedule: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Others gave up for good after a hundred missed slots; ours are noted in several portions."""
-    monkeypatch.setattr(scheduler_module, "MAX_SLOTS_PER_TRANSACTION", 1_000)
+    monkeypatch.setattr(scheduler_module, "MAX_SLOTS_PER_TRANSACTION", 30)
     known_since("minutely", T)
     one = scheduler(only(schedule, "minutely"))
     while one.step(T + 3 * DAY) == 0:
         pass
-    assert JobRun.objects.count() == 3 * 24 * 60
+    assert JobRun.objects.count() == scheduler_module.MISSED_SLOTS_RECORDED + 1
     assert [(r.scheduled_for, r.outcome) for r in JobRun.objects.exclude(outcome="missed")] == [(T + 3 * DAY, "ran")]
     assert JobRun.objects.filter(outcome="missed", reason="").count() == 0
 
@@ -202,11 +201,11 @@ def test_the_schema_itself_refuses_a_second_row_for_a_slot_and_a_second_run_of_a
 def test_a_paused_jobs_slots_pass_with_a_row_that_says_so_and_are_not_caught_up(schedule: Any) -> None:
     known_since("nightly", T - HOUR)
     one = scheduler(only(schedule, "nightly"))
-    assert control.pause(job="nightly")
-    assert not control.pause(job="nightly"), "it was paused already"
+    assert control.pause(job="nightly", by="dora")
+    assert not control.pause(job="nightly", by="dora"), "it was paused already"
     one.step(T)
     one.step(T + DAY + HOUR)
-    assert control.resume(job="nightly")
+    assert control.resume(job="nightly", by="dora")
     one.step(T + DAY + 2 * HOUR)
     assert outcomes("nightly") == [("14 02:00", "paused"), ("15 02:00", "paused")]
     one.step(T + 2 * DAY)
@@ -266,3 +265,12 @@ def test_only_the_newest_runs_of_each_outcome_are_kept_and_always_the_last_succe
     ]
     store.purge_runs(database.now(), keep=2, batch=10)
     assert outcomes("minutely") == [("14 02:09", "ran")]
+
+
+def test_every_slot_that_is_caught_up_runs_however_few_missed_ones_are_recorded(
+    schedule: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(scheduler_module, "MISSED_SLOTS_RECORDED", 0)
+    known_since("nightly-each", T + MINUTE)
+    plan_due_slots(schedule["nightly-each"], now=T + 5 * DAY + HOUR)
+    assert outcomes("nightly-each") == [("18 02:00", "waiting, caught up"), ("19 02:00", "waiting, caught up")]
