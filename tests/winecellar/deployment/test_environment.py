@@ -368,3 +368,8 @@ def test_https_at_home_shuts_nobody_out(deploy, url, bind, has_hsts):
 def test_a_site_url_with_a_path_is_refused(deploy, rest):
     with pytest.raises(environment.SettingsError, match="cannot run under a path"):
         deploy(SITE_URL=f"https://cellar.example{rest}")
+
+
+def test_metrics_need_a_token_on_a_site_with_a_public_address(at_home) -> None:
+    assert at_home()["METRICS_FROM_LOOPBACK"]
+    assert not at_home(SITE_URL="https://cellar.example")["METRICS_FROM_LOOPBACK"]
