@@ -16,6 +16,7 @@ from django.shortcuts import redirect
 from django.urls import path, reverse
 from django.utils import timezone
 from django.utils.html import format_html
+from django.utils.text import capfirst
 from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
@@ -75,6 +76,15 @@ class MerchantForm(forms.ModelForm):  # type: ignore[type-arg]
         return sorted(found)
 
 
+def _explain_refusal(request: HttpRequest, deleted: Any, counts: Any, lacking: set[str], protected: list[Any]) -> Any:
+    """Names what keeps a record from being deleted. No permission helps with rows that only the system writes."""
+    if protected:
+        return deleted, counts, set(), protected
+    if getattr(request.user, "is_superuser", False):
+        return deleted, counts, set(), [capfirst(name) for name in sorted(lacking)]
+    return deleted, counts, lacking, protected
+
+
 @admin.register(Merchant)
 class MerchantAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     form = MerchantForm
@@ -85,6 +95,9 @@ class MerchantAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
 
     def get_readonly_fields(self, request: HttpRequest, obj: Merchant | None = None) -> tuple[str, ...]:
         return ("id", "created_at") if obj else ()
+
+    def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
+        return _explain_refusal(request, *super().get_deleted_objects(objs, request))
 
 
 class WineForm(forms.ModelForm):  # type: ignore[type-arg]
@@ -133,7 +146,8 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
         """Lets a wine's likely duplicates go with it, although nobody can delete them on their own page."""
         deleted, counts, lacking, protected = super().get_deleted_objects(objs, request)
-        return deleted, counts, lacking - {str(LikelyDuplicate._meta.verbose_name)}, protected
+        lacking -= {str(LikelyDuplicate._meta.verbose_name)}
+        return _explain_refusal(request, deleted, counts, lacking, protected)
 
     def get_urls(self) -> list[Any]:
         view = require_POST(self.admin_site.admin_view(self.add_starter_wines))

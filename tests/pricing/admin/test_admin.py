@@ -15,6 +15,7 @@ from tests.helpers import cast
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.admin import act, changelist, staff
 from tests.helpers.pricing.observed import make_offer, published
+from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)
 KEY = re.compile(r"wck_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")
@@ -179,3 +180,15 @@ def test_an_operator_enters_where_a_shop_is_and_delivers_to(client, merchant):
     assert (merchant.country, len(merchant.delivers_to)) == ("GB", 28)
     assert {"GB", "IE", "DE"} <= set(merchant.delivers_to)
     assert 'value="AT, BE, ' in client.get(url).text
+
+
+@pytest.mark.slow
+def test_a_superuser_learns_what_keeps_a_merchant_from_being_deleted(client, merchant, wine):
+    client.force_login(cast.with_app(User.objects.create_superuser("root@winecellar.example")))
+    address = change_url(Merchant, merchant.pk).replace("/change/", "/delete/")
+    credentials.create_key(merchant=merchant, note="", now=NOW)
+    page = client.post(address, {"post": "yes"}).text
+    assert "<li>Feed key</li>" in page and "permission" not in page
+    make_offer(merchant, wine)
+    page = client.post(address, {"post": "yes"}).text
+    assert f"{wine.pk} at {merchant.pk}" in page and "permission" not in page
