@@ -14,6 +14,7 @@ from alerts.matching import rechecks
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
 from alerts.pasted.scheduled_jobs import stop_unwatched_pages
 from alerts.report import waiting
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks, delete_first
 from jobs.scheduler.job import Run
@@ -53,14 +54,15 @@ def purge_deleted(run: Run) -> None:
 
     Also stops reading the pages of bottles that no longer have alerts.
     """
-    now = database.now()
+    now, downtimes = database.now(), read_downtimes()
     chunks = Chunks(run)
+    restorable_from = downtimes.before(now, settings.ALERT_UNDO)
     # Skips locked rows: deleting an account also deletes its alerts.
-    expired = Alert.objects.filter(deleted_at__lt=now - settings.ALERT_UNDO).select_for_update(skip_locked=True)
+    expired = Alert.objects.filter(deleted_at__lt=restorable_from).select_for_update(skip_locked=True)
     chunks.delete(expired.order_by("pk"), of="alerts removed", at_once=DELETED_AT_ONCE)
-    alert_requests = PendingAlert.objects.filter(created_at__lt=now - PENDING_KEPT)
+    alert_requests = PendingAlert.objects.filter(created_at__lt=downtimes.before(now, PENDING_KEPT))
     chunks.delete(alert_requests, of="requests removed", at_once=ROWS_AT_ONCE)
-    page_requests = PageRequest.objects.filter(created_at__lt=now - PENDING_KEPT)
+    page_requests = PageRequest.objects.filter(created_at__lt=downtimes.before(now, PENDING_KEPT))
     chunks.delete(page_requests, of="requests for pages removed", at_once=ROWS_AT_ONCE)
     chunks.repeat(lambda: stop_unwatched_pages(now=database.now()), of="pages no longer read")
 

@@ -11,6 +11,7 @@ from django.db import OperationalError
 
 from jobs.conf import settings
 from jobs.dead_letters import expiry
+from jobs.downtime.running_time import read_downtimes
 from jobs.incidents import downtime, monitor, notifications
 from jobs.incidents import store as incidents_store
 from jobs.lib import database
@@ -42,7 +43,7 @@ def purge_ledger(run: Run) -> None:
 
 def purge_task_results(run: Run) -> None:
     """Deletes old results and keys, and completes the results that were stored without their task's name."""
-    before = database.now() - settings.TASK_RESULT_RETENTION
+    before = read_downtimes().before(database.now(), settings.TASK_RESULT_RETENTION)
     chunks = Chunks(run)
     chunks.repeat(lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
     chunks.repeat(lambda: purge_keys(batch=BATCH), of="unique keys removed")

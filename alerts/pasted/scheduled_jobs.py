@@ -53,7 +53,8 @@ def stop_unwatched_pages(*, now: datetime) -> int:
 
     Searches do not count: a broad one would keep every page for ever.
     """
-    watched = select_wines_of(Alert.objects.exclude(deleted_at__lte=now - settings.ALERT_UNDO))
+    restorable_from = read_downtimes().before(now, settings.ALERT_UNDO)
+    watched = select_wines_of(Alert.objects.exclude(deleted_at__lte=restorable_from))
     listings = Listing.objects.filter(merchant=OuterRef("source__merchant"), source_id=OuterRef("listing_id"))
     unwatched = FollowedBottle.objects.filter(
         ~Exists(Wine.objects.filter(pk=OuterRef("private_wine"), pk__in=watched)),

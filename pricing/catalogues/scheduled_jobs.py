@@ -7,6 +7,7 @@ from datetime import datetime
 from django.conf import settings
 from django.db.models import Q, QuerySet
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -34,7 +35,7 @@ def purge(run: Run) -> None:
 
 
 def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
-    before = now - settings.CATALOGUE_RETENTION
+    before = read_downtimes().before(now, settings.CATALOGUE_RETENTION)
     old = CataloguePiece.objects.filter(file__status__in=CatalogueFile.FINISHED, file__received_at__lt=before)
     return old.order_by("file", "number")
 
@@ -43,5 +44,5 @@ def _old_files(now: datetime) -> QuerySet[CatalogueFile]:
     expired = Q(status__in=CatalogueFile.FINISHED, received_at__lt=now - settings.CATALOGUE_REPORT_RETENTION)
     incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
     preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source")
-    not_followed = preview & Q(received_at__lt=now - settings.CATALOGUE_RETENTION)
+    not_followed = preview & Q(received_at__lt=read_downtimes().before(now, settings.CATALOGUE_RETENTION))
     return CatalogueFile.objects.filter(expired | incomplete | not_followed).order_by("received_at")

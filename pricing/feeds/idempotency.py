@@ -12,6 +12,7 @@ from typing import Any
 
 from django.conf import settings
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.messages import dumps
 from jobs.outbox import Write
@@ -122,6 +123,6 @@ def _conflict(batch: ObservationBatch) -> FeedError:
 
 def delete_old_answers(run: Run) -> None:
     """Deletes the answers older than FEED_ANSWER_RETENTION, when retries are no longer expected. A scheduled job."""
-    before = database.now() - settings.FEED_ANSWER_RETENTION
+    before = read_downtimes().before(database.now(), settings.FEED_ANSWER_RETENTION)
     old = FeedAnswer.objects.filter(created_at__lt=before).order_by("created_at")
     Chunks(run).delete(old, of="answers removed", at_once=ROWS_AT_ONCE)

@@ -10,6 +10,7 @@ from itertools import groupby
 from django.conf import settings
 from django.db.models import F, Q, QuerySet
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.listings import recording, shop_products, state
@@ -53,7 +54,7 @@ def match_in_chunks(rows: QuerySet[Listing], run: Run, *, read: ReadListing | No
 
 def delete_old_unmatched(now: datetime) -> int:
     """Deletes a chunk of old, unmatched listings that their shops no longer sell."""
-    before = now - settings.UNCLEAR_LISTING_RETENTION
+    before = read_downtimes().before(now, settings.UNCLEAR_LISTING_RETENTION)
     old = Listing.objects.filter(
         wine=None, set_aside_at=None, created_at__lt=before, price=None, occurred_at__lt=before
     )

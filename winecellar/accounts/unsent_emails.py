@@ -10,6 +10,7 @@ from django.conf import settings
 from django.core.mail import EmailMessage
 from django.core.mail.backends.base import BaseEmailBackend
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.messages import replace_unstorable
 from security.encryption import seal
 from winecellar.accounts.models import UnsentEmail, User
@@ -40,7 +41,8 @@ def _to_row(email: EmailMessage, recipient: str) -> UnsentEmail:
 
 
 def delete_old(now: datetime) -> int:
-    return UnsentEmail.objects.filter(created_at__lt=now - settings.UNSENT_EMAIL_RETENTION).delete()[0]
+    before = read_downtimes().before(now, settings.UNSENT_EMAIL_RETENTION)
+    return UnsentEmail.objects.filter(created_at__lt=before).delete()[0]
 
 
 def delete_for_address(*, user_id: int, email: str) -> None:

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from django.conf import settings
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
@@ -44,7 +45,7 @@ def queue_due_sources(run: Run) -> None:
     for source_id in unused_webhooks.select_shops_to_read().values_list("pk", flat=True):
         with run.fenced():
             unused_webhooks.ask_for_list(source_id, now=now)
-    is_expired = Q(followed_at=None, created_at__lt=now - settings.SOURCE_PREVIEW_RETENTION)
+    is_expired = Q(followed_at=None, created_at__lt=read_downtimes().before(now, settings.SOURCE_PREVIEW_RETENTION))
     for expired in [*PriceSource.shops.filter(is_expired), *RatesFile.objects.filter(is_expired)]:
         with run.fenced():
             discard(source=expired)

@@ -8,6 +8,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -70,7 +71,6 @@ def discard_preview(*, cellar: Cellar, import_id: int) -> bool:
 
 def purge_previews(run: Run) -> None:
     """Deletes old previews that were never confirmed. The scheduled job `import-previews`."""
-    expired = Import.objects.filter(
-        state=Import.State.PREVIEW, created_at__lt=timezone.now() - settings.CELLAR_PREVIEW_RETENTION
-    )
+    before = read_downtimes().before(timezone.now(), settings.CELLAR_PREVIEW_RETENTION)
+    expired = Import.objects.filter(state=Import.State.PREVIEW, created_at__lt=before)
     Chunks(run).delete(expired, of="previews removed", at_once=PURGE_CHUNK)
