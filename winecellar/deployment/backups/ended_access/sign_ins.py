@@ -87,7 +87,7 @@ def _end_former_address(number: int, replaced: SignIns, *, former: str) -> Ended
 
 
 def _end_sessions(replaced: SignIns, comparison: Comparison, *, now: datetime) -> Iterator[Ended]:
-    """A session has no time of its creation, so it also ends if the replaced database has never had it."""
+    """Ends also those that the replaced database has never had, since a session has no time of its creation."""
     ended = []
     for key, number in Session.objects.filter(expire_date__gt=now).values_list("pk", "user"):
         is_kept = key in replaced.sessions or hash_key(key) in replaced.sessions  # an old backup has the key itself

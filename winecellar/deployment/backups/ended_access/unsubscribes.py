@@ -80,7 +80,7 @@ def _block_mailboxes(replaced: Unsubscribes, restored: Unsubscribes, comparison:
 def _pause_alerts(
     replaced: Unsubscribes, restored: Unsubscribes, comparison: Comparison, *, now: datetime
 ) -> Iterator[Ended]:
-    """The unsubscribe link of one alert pauses it."""
+    """Pauses alerts again, which is how the link in an email unsubscribes from one alert."""
     comparison.revived.update(restored.paused_alerts.keys() - replaced.paused_alerts.keys())
     paused_since = replaced.paused_alerts.keys() - restored.paused_alerts.keys() - comparison.stale
     for alert in Alert.live.filter(pk__in=[replaced.paused_alerts[name] for name in paused_since]):
