@@ -234,7 +234,7 @@ class _IdsField(ArrayField):  # type: ignore[type-arg]
 
 
 class AuditEntry(models.Model):
-    """An action on dead letters or on a task. Triggers refuse to change or delete a row (see the first migration)."""
+    """An action of an operator. Triggers refuse to change or delete a row (see the first migration)."""
 
     id = models.BigAutoField(primary_key=True)
     at = models.DateTimeField()
@@ -253,4 +253,4 @@ class AuditEntry(models.Model):
         verbose_name_plural = "audit entries"
 
     def __str__(self) -> str:
-        return f"{self.action} by {self.by}"
+        return f"{self.action}: {self.selection}" if self.selection else self.action
