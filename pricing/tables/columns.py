@@ -162,6 +162,15 @@ def _by_name(name: HeaderName, kinds: Sequence[Kind], cells: Sequence[str] = ())
         ]
         if named:
             return max(named, key=lambda each: _rate_fit(each[0], cells))
+    return _by_translations(name.parts, kinds) if name.parts else None
+
+
+def _by_translations(parts: Sequence[str], kinds: Sequence[Kind]) -> tuple[Kind, int] | None:
+    """Returns the kind that has each part of a name such as “Vin / Wine” among its names, and the best rank."""
+    for kind in kinds:
+        ranks = [rank for part in parts if (rank := kind.rank(part)) is not None]
+        if len(ranks) == len(parts):
+            return kind, min(ranks)
     return None
 
 

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from zlib import crc32
 
 from pricing.catalogues.readers.building.duplicates import DigestMap
-from pricing.catalogues.readers.columns.kinds import NAME_DETAILS
+from pricing.catalogues.readers.columns.kinds import FILL_LEVELS, NAME_DETAILS, PHOTOS, SCORES
 from pricing.catalogues.readers.rows import RawRow
 from pricing.names.listed import read_listing
 from pricing.names.products import is_wine
@@ -26,12 +26,16 @@ from pricing.text import is_text
 
 MAX_PART_LENGTH = 60  # a longer text describes a wine
 # Words in the names of columns in which two lots of one wine differ.
-ABOUT_THE_LOT = split_names(
-    """id, sku, code, ref, lot, bin, shelf, rack, location, warehouse, store, branch, lager, standort, emplacement,
-    condition, zustand, etat, level, fill, ullage, capsule, provenance, date, eta, delivery, shipping, status,
-    sortiment, valikoima, packag, packing, verpack, verpak, forpackning, emball, pakkaus, closure, verschluss,
-    forslutning, suljenta, score, rating, points, critic, price, discount, offer, promo, stock, tax, vat, image, url,
-    handle, slug"""
+ABOUT_THE_LOT = (
+    *split_names(
+        """id, sku, code, ref, lot, bin, shelf, rack, location, warehouse, store, branch, lager, standort, emplacement,
+        condition, zustand, etat, capsule, provenance, date, eta, delivery, shipping, status, sortiment, valikoima,
+        packag, packing, verpack, verpak, forpackning, emball, pakkaus, closure, verschluss, forslutning, suljenta,
+        price, discount, offer, promo, stock, tax, vat, url, handle, slug"""
+    ),
+    *PHOTOS,
+    *FILL_LEVELS,
+    *SCORES,
 )
 # These are about the lot too, unless nothing else says who has made a “Shiraz”.
 MAY_NAME_MAKER = split_names(

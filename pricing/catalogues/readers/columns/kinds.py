@@ -38,6 +38,13 @@ ABOUT_STOCK = split_names(
     """track inventory, track stock, stock track, tracking, tracker, stockable, laststock, enabled, config, alert,
     notify, threshold, increment, decimal, depends, only, type, note, notes, since, updated"""
 )
+# Words in the names of columns that describe a wine or its bottle, and change no offer.
+PHOTOS = split_names("photo, foto, fotos, picture, pic, pics, image, imagen, immagine, bild, bilder, afbeelding")
+FILL_LEVELS = split_names("level, fill, ullage, niveau, fullstand, fullhohe, livello, nivel, vulniveau")
+SCORES = split_names(
+    """score, points, pts, punkte, punti, punteggio, puntos, puntuacion, punten, poang, rating, bewertung, notation,
+    cote, critic, parker, vinous, suckling, decanter, falstaff, robinson, rp, wa, ws, js, jr"""
+)
 NOT_THE_PRICE = (
     kinds.COST.words
     + kinds.ROW_PRICE.words
@@ -146,7 +153,7 @@ KINDS: tuple[Kind, ...] = (
         split_names("availab, avail, verfugbar, lieferbar, dispo, beschikbaar, tillganglig, tilgjengelig"),
         is_stock,
         by_cells=True,
-        unless=NOT_STOCK + ABOUT_STOCK,
+        unless=NOT_STOCK + ABOUT_STOCK + PHOTOS,
         proves=lambda cells: most(cells, is_stock_word),
     ),
     replace(
@@ -155,6 +162,7 @@ KINDS: tuple[Kind, ...] = (
         fits=is_stock,
         unless=NOT_STOCK
         + ABOUT_STOCK
+        + PHOTOS
         + kinds.NOT_BOTTLES
         + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
     ),

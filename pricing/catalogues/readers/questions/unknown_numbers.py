@@ -8,7 +8,15 @@ from __future__ import annotations
 from pricing.catalogues.readers.cells.availability import is_unavailable
 from pricing.catalogues.readers.cells.prices import estimate_amount
 from pricing.catalogues.readers.columns.guesses import mostly_have_years
-from pricing.catalogues.readers.columns.kinds import ABOUT_STOCK, NOT_STOCK, NOT_THE_PRICE, STOCK_KINDS
+from pricing.catalogues.readers.columns.kinds import (
+    ABOUT_STOCK,
+    FILL_LEVELS,
+    NOT_STOCK,
+    NOT_THE_PRICE,
+    PHOTOS,
+    SCORES,
+    STOCK_KINDS,
+)
 from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind
@@ -19,10 +27,14 @@ from pricing.tables.kinds import OTHER_YEARS, is_count, is_price, is_vintage, sp
 MIN_SOLD_OUT_SHARE = 0.1  # of the rows, for a column of counts to look like the stock
 MAX_PRICE_FACTOR = 2  # between two prices of one wine
 # Words in the names of numbers that describe a wine or its trade.
-MEASURES = split_names(
-    """score, points, pts, punkte, punti, rating, review, votes, rank, parker, alcohol, alkohol, alcool, alc, abv, vol,
-    sugar, zucker, acid, weight, gewicht, poids, peso, age, margin, marge, duty, tax, vat, mwst, tva, iva, btw,
-    position"""
+MEASURES = (
+    *split_names(
+        """review, votes, rank, alcohol, alkohol, alcool, alc, abv, vol, sugar, zucker, acid, weight, gewicht, poids,
+        peso, age, margin, marge, duty, tax, vat, mwst, tva, iva, btw, position"""
+    ),
+    *PHOTOS,
+    *FILL_LEVELS,
+    *SCORES,
 )
 DISCOUNTS = split_names("discount, rabatt, remise, sconto, descuento, korting, off, sale, offer, promo")
 

@@ -172,7 +172,7 @@ def test_cases_wait_however_many_they_are():
 @pytest.mark.parametrize("cells", [("1", "2"), ("Y", "Y"), ("BDX-01", "BDX-02")])
 def test_a_name_column_without_names_is_asked_about(cells):
     rows = (f"{cells[0]},Hollin Barolo,2019,70", f"{cells[1]},Marten Rioja,2018,14")
-    [sheet] = take(table("Item,Name/Description,Vintage,Price", *rows)).sheets
+    [sheet] = take(table("Item,Name and description,Vintage,Price", *rows)).sheets
     assert sheet.questions[0].startswith("Is “Item” the wine name, or is the name in another column?")
     assert sheet.waits
 
@@ -241,8 +241,8 @@ def test_a_known_list_that_has_only_a_cuvee_for_a_name_is_not_refused_for_its_ca
 
 
 def test_a_known_list_keeps_its_names_while_its_cases_wait():
-    data = table("Item,Name/Description,Size,Arrives in,Price", "1,Hollin Barolo 2019,75cl,OWC 12,70")
-    used_as = {"Item": "title", "Name/Description": "", "Size": "size", "Arrives in": "pack", "Price": "price"}
+    data = table("Item,Name and description,Size,Arrives in,Price", "1,Hollin Barolo 2019,75cl,OWC 12,70")
+    used_as = {"Item": "title", "Name and description": "", "Size": "size", "Arrives in": "pack", "Price": "price"}
     [row], sheet = read_after(data, used_as)
     assert (row.title, row.unclear) == ("1", labels.BOTTLE_OR_WHOLE_CASE)
     assert (sheet.waits, len(sheet.questions)) == (False, 2)
