@@ -102,6 +102,19 @@ def test_a_family_that_an_operator_has_joined_stays_together():
     assert len(families()) == 1
 
 
+@pytest.mark.parametrize(
+    ("one", "other"),
+    [("Château Aldaro 2016", "Château Aldaro Pauillac 2015"), ("Château Grand Clos 2016", "Chateau Grand Clos 2015")],
+)
+def test_the_vintages_of_one_wine_stay_together_under_other_spellings(one, other):
+    sell("a", {one: 26})
+    sell("b", {other: 22})
+    Wine.objects.update(family_id=wine_of(one).family_id)
+    Wine.objects.filter(pk=wine_of(other).pk).update(name=other.removesuffix(" 2015"))
+    upgrade()
+    assert len(families()) == 1
+
+
 def edit_in_admin(wine):
     LogEntry.objects.log_actions(cast.person().pk, Wine.objects.filter(pk=wine.pk), CHANGE)
 
