@@ -29,30 +29,32 @@ class ColumnChoiceForm(forms.Form):
         choices = [("", UNUSED), *((kind.key, kind.label) for kind in kinds)]
         for column in columns:
             if column.name or column.kind or self._examples(column):
-                self.fields[_field(column)] = forms.ChoiceField(
+                self.fields[field_name(column)] = forms.ChoiceField(
                     label=column.title, choices=choices, initial=column.kind, required=False
                 )
 
     def lines(self) -> Iterator[tuple[forms.BoundField, list[str]]]:
-        """Yields each select with the first different cells of its column."""
-        return ((self[_field(each)], self._examples(each)) for each in self.columns if _field(each) in self.fields)
+        """Yields each select with some different cells of its column."""
+        return (
+            (self[field_name(each)], self._examples(each)) for each in self.columns if field_name(each) in self.fields
+        )
 
     def clean(self) -> None:
         counts = Counter(column.kind for column in self.chosen())
         twice = {kind.key: kind.label for kind in self.kinds if counts[kind.key] > 1 and not kind.several}
         for column in self.chosen():
             if column.kind in twice:
-                self.add_error(_field(column), f"Choose “{twice[column.kind]}” for only one column.")
+                self.add_error(field_name(column), f"Choose “{twice[column.kind]}” for only one column.")
 
     def chosen(self) -> list[Column]:
         """Returns the columns with the kinds that the person chose."""
         plain = (replace(each, resembles="", tied=False, evidence=Evidence.CHOICE) for each in self.columns)
-        return [replace(each, kind=self.cleaned_data.get(_field(each), "")) for each in plain]
+        return [replace(each, kind=self.cleaned_data.get(field_name(each), "")) for each in plain]
 
     def _examples(self, column: Column) -> list[str]:
         cells = dict.fromkeys(row.cells[column.place] for row in self.rows if row.cells[column.place])
         return [Truncator(cell).chars(SHOWN_LENGTH) for cell in list(cells)[:SHOWN_CELLS]]
 
 
-def _field(column: Column) -> str:
+def field_name(column: Column) -> str:
     return f"column_{column.place}"

@@ -9,6 +9,7 @@ from pricing.following.pasted import views as pages_views
 from pricing.following.sources import views as sources_views
 from pricing.pictures import views as pictures_views
 from pricing.search import views as search_views
+from pricing.uploads import views as uploads_views
 
 urlpatterns = [
     path("wines", views.wine_list, name="wines"),
@@ -19,6 +20,9 @@ urlpatterns = [
     path("shops/add", sources_views.add_shop, name="shop-add"),
     path("shops/<int:pk>", sources_views.shop_page, name="followed-shop"),
     path("shops/<int:pk>/wines", sources_views.shop_wines, name="shop-wines"),
+    path("shops/upload", uploads_views.upload_list, name="list-upload"),
+    path("shops/lists/<int:pk>", uploads_views.preview_list, name="list-preview"),
+    path("shops/merchants/<slug:merchant_id>", uploads_views.merchant_page, name="list-merchant"),
     path("shops/rates", sources_views.change_rate_subscription, name="rate-subscription"),
     path("shops/requested", pages_views.requested_shops, name="requested-shops"),
     path("shops/requested/<int:pk>", pages_views.decide, name="requested-shop"),

@@ -72,6 +72,9 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
         """Counts the unreadable rows too, as the report does."""
         return file.unread + file.rejected
 
+    def get_queryset(self, request: HttpRequest) -> QuerySet[CatalogueFile]:
+        return super().get_queryset(request).exclude(files.IS_DRAFT).defer("changes")
+
     def has_add_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.add_cataloguefile")
 
@@ -85,7 +88,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
     def columns_view(self, request: HttpRequest, file_id: int) -> HttpResponse:
         if not (self.has_review_permission(request) and self.has_add_permission(request)):
             raise PermissionDenied
-        file = get_object_or_404(CatalogueFile.objects.filter(sheets__0__isnull=False), pk=file_id)
+        file = get_object_or_404(self.get_queryset(request).filter(sheets__0__isnull=False), pk=file_id)
         return choose_columns(self, request, file)
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
@@ -118,8 +121,11 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
         context = extra_context or {}
         if file is not None:
             shown = report.as_json(file)
+            rejected_rows, absent_names = report.list_remarks(file)
             context = context | {
                 "report": shown,
+                "rejected_rows": rejected_rows,
+                "absent_names": absent_names,
                 "sheets": sheet_summaries.summarize(file.sheets),
                 "counts": [(labels.ROW_COUNTS[name], shown[name]) for name in report.COUNTS],
                 "refresh_seconds": None if file.status in CatalogueFile.FINISHED else REFRESH_SECONDS,

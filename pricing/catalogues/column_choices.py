@@ -1,4 +1,4 @@
-"""Tries out or saves what a person chose for the columns of a merchant's file. Saving imports the file again."""
+"""Tries out or saves what a person chose for the columns of a merchant's file. Saving imports its list again."""
 
 from __future__ import annotations
 
@@ -10,26 +10,22 @@ from typing import Any, NamedTuple
 
 from django.conf import settings
 from django.db import transaction
+from django.db.models import Q
 
 from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
-from pricing.catalogues.readers.columns.saved_choices import (
-    ABSENT,
-    ONE_BOTTLE,
-    UNANSWERED,
-    SheetChoices,
-    find_sheet_choices,
-    is_unanswered,
-)
-from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.columns.saved_choices import SheetChoices, find_sheet_choices, read_own_choices
+from pricing.catalogues.readers.options import ColumnKind, SheetAnswers
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
-from pricing.tables.headers import PER_BOTTLE
 
+Status = CatalogueFile.Status
 MAX_TRIAL_SECONDS = 10  # a person waits for the page
+CHOICE_FIELDS = ("chosen_columns", "sheet_answers", "columns")  # of CatalogueSettings
+NO_CHOICES = SheetChoices({}, (), "")
 
 
 class SheetChoice(NamedTuple):
@@ -46,15 +42,23 @@ class SheetChoice(NamedTuple):
 Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
 
 
+def find_current(file: CatalogueFile) -> CatalogueFile:
+    """Returns the file that an answer about this one has to correct: the merchant's newest list, or a later copy."""
+    if not file.is_sent:
+        return file
+    later = files.select_sent().filter(merchant=file.merchant_id, pk__gt=file.pk, late=False)
+    return later.filter(~Q(status=Status.REFUSED) | Q(sha256=file.sha256)).order_by("-pk").first() or file
+
+
 def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
     """Returns how the file's sheets would be read with the choices. Saves nothing. Raises FileRefusedError."""
-    if not file.pieces.exists():
+    current = find_current(file)
+    trial = deepcopy(current if current.sha256 == file.sha256 else file)  # the later copy has the bytes
+    if not trial.pieces.exists():
         raise row_source.FileRefusedError(labels.TRIAL_FILE_GONE)
 
-    stored = CatalogueSettings.objects.filter(merchant=file.merchant_id).first()
-    stored = stored or CatalogueSettings(merchant=file.merchant)  # an operator has deleted them
-    _update_settings(stored, choices, file)
-    trial = deepcopy(file)
+    stored = row_source.load_settings(file.merchant)
+    update_settings(stored, choices, file.sheets or ())
     if file.is_sent:
         trial.settings = row_source.snapshot_settings(stored, charset=file.charset)
     else:
@@ -74,45 +78,57 @@ def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
 
 
 def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> CatalogueFile | None:
-    """Remembers the choices for the merchant's next files. Returns the new import of this file, if there is one.
+    """Remembers the choices for the merchant's next files. Returns the import that applies them to its newest list.
 
-    There is none if it is still being imported, a later file has arrived, or its content was deleted. A followed shop's
-    file is read again by its next check.
+    There is none if that list's content was deleted. A followed shop's file is read again by its next check.
     """
     with transaction.atomic():
         stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant_id=file.merchant_id)
-        _update_settings(stored, choices, file)
-        stored.save(update_fields=["chosen_columns", "columns"])
+        update_settings(stored, choices, file.sheets or ())
+        stored.save(update_fields=CHOICE_FIELDS)
         if not file.is_sent:
             _copy_choices(stored, file)
             CatalogueFile.objects.filter(pk=file.pk, queued=False).update(settings=file.settings)  # a preview
             return None
-        later = CatalogueFile.objects.filter(merchant=file.merchant_id, pk__gt=file.pk)
-        if later.exists() or file.status not in CatalogueFile.FINISHED:
-            return None
-        file.settings = None
-        # Just after its own rows, whose prices would otherwise stay as the first of their time.
-        as_of = row_time(file.as_of, file.rows + 2) if file.status == CatalogueFile.Status.DONE else file.as_of
-        return files.import_again(file, as_of=as_of, now=now)
+        current = find_current(file)
+        if current.settings is None and current.status == Status.UPLOADED:  # its worker has to wait for our lock
+            return current
+        current.settings = None
+        return files.import_again(current, as_of=time_of_correction(current), now=now)
 
 
-def _update_settings(stored: CatalogueSettings, choices: Choices, file: CatalogueFile) -> None:
-    """Puts the choices into the merchant's settings, in memory."""
-    earlier = dict(stored.chosen_columns)
-    for name in earlier.keys() - {sheet["name"] for sheet in file.sheets or ()}:
-        stored.chosen_columns[name] = earlier[name] and {**earlier[name], ABSENT: ""}
+def time_of_correction(file: CatalogueFile) -> datetime:
+    """Returns a time just after the file's own rows, whose prices would otherwise stay as the first of their time."""
+    if file.status == Status.REFUSED:
+        return file.as_of
+    rows = file.rows if file.status == Status.DONE else settings.CATALOGUE_MAX_ROWS
+    return row_time(file.as_of, rows + 2)
+
+
+def update_settings(stored: CatalogueSettings, choices: Choices, sheets: Sequence[Mapping[str, Any]]) -> None:
+    """Puts the choices into the merchant's settings, in memory. `sheets` are all those of the file."""
+    chosen, answers = stored.chosen_columns, stored.sheet_answers
+    new_chosen = dict(chosen)
+    new_answers = {name: answers[name] for name in answers if name in chosen}
+    for name in new_answers.keys() - {sheet["name"] for sheet in sheets}:
+        new_answers[name] = {**new_answers[name], "is_absent": True}
+
     for name, choice in choices.items():
+        new_answers.pop(name, None)
         if choice is None:
-            stored.chosen_columns[name] = None
+            new_chosen[name] = None
             continue
-        kinds = _add_choices(earlier.get(name) or {}, choice.columns)
-        answered = {} if ColumnKind.PRICE in stored.columns else find_sheet_choices(earlier, name)
-        if not choice.answer:
-            kinds = _leave_unanswered(kinds, choice.open_kinds, answered)
-        was_one_bottle = ONE_BOTTLE in answered and not choice.answer
-        if (choice.answer == PER_BOTTLE or was_one_bottle) and ColumnKind.BOTTLE_PRICE in kinds.values():
-            kinds[ONE_BOTTLE] = ""
-        stored.chosen_columns[name] = kinds
+        own = read_own_choices(chosen, answers, name)
+        earlier = NO_CHOICES if ColumnKind.PRICE in stored.columns else find_sheet_choices(chosen, answers, name)
+        kinds = _add_choices(own.kinds or earlier.kinds, choice.columns)
+        unanswered = {} if choice.answer else _find_unanswered(kinds, choice.open_kinds, earlier)
+        new_chosen[name] = {key: kind for key, kind in kinds.items() if key not in unanswered}
+        if unanswered:
+            new_answers[name] = SheetAnswers(unanswered=unanswered)
+        elif unit := choice.answer or earlier.unit:
+            new_answers[name] = SheetAnswers(unit=unit)
+
+    stored.chosen_columns, stored.sheet_answers = new_chosen, new_answers
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
 
 
@@ -120,6 +136,7 @@ def _copy_choices(stored: CatalogueSettings, file: CatalogueFile) -> None:
     """Gives a followed shop's file the merchant's choices, in memory. It keeps its other settings."""
     assert file.settings is not None
     file.settings["chosen_columns"] = stored.chosen_columns
+    file.settings["sheet_answers"] = stored.sheet_answers
     file.settings["file"]["columns"] = stored.columns
 
 
@@ -134,16 +151,14 @@ def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[
     return {key: kind for key, kind in earlier.items() if key in by_key and kind not in taken} | chosen
 
 
-def _leave_unanswered(kinds: SheetChoices, open_kinds: Collection[str], earlier: SheetChoices) -> dict[str, str]:
-    """Notes that nobody has said what a price is for, unless an earlier answer for its column stays."""
-    noted = {}
+def _find_unanswered(kinds: Mapping[str, str], open_kinds: Collection[str], earlier: SheetChoices) -> dict[str, str]:
+    """Returns the prices of which nobody has said what they are for, unless an earlier answer for the column stays."""
+    unanswered = {}
     for key, kind in kinds.items():
-        was_answered = earlier.get(key) == kind and not is_unanswered(earlier, key)
-        if kind in open_kinds and not was_answered:
-            noted[UNANSWERED + key] = kind
-        else:
-            noted[key] = kind
-    return noted
+        was_answered = earlier.kinds.get(key) == kind and key not in earlier.unanswered
+        if (kind in open_kinds and not was_answered) or (key in earlier.unanswered and earlier.kinds[key] == kind):
+            unanswered[key] = kind
+    return unanswered
 
 
 def _agrees(kind: str, name: str, choices: Choices) -> bool:

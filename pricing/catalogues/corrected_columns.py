@@ -35,21 +35,33 @@ WINES_AT_ONCE = 1_000
 
 
 def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
-    """Returns whether a person's choice changes how a sheet of the last imported file is read."""
-    if last is None or file.late or _choices(file) == _choices(last):
+    """Returns whether a person's answer changes how the last imported file, or one of its sheets, is read."""
+    if last is None or file.late:
+        return False
+    if file.is_sent and file.sha256 == last.sha256 and _meaning_of_prices(file) != _meaning_of_prices(last):
+        return True
+    if _choices(file) == _choices(last):
         return False
     before = {sheet["name"]: sheet for sheet in last.sheets or () if not sheet["skipped"]}
     return any(_differs(sheet, before[sheet["name"]]) for sheet in file.sheets or () if sheet["name"] in before)
 
 
-def _choices(file: CatalogueFile) -> tuple[Any, Any]:
+def _meaning_of_prices(file: CatalogueFile) -> list[str]:
+    settings = (file.settings or {}).get("file", {})
+    return [settings.get(name, "") for name in ("currency", "tax", "decimal_sign")]
+
+
+def _choices(file: CatalogueFile) -> tuple[Any, ...]:
     settings = file.settings or {}
-    return settings.get("chosen_columns", {}), settings.get("file", {}).get("columns", {})
+    named = settings.get("file", {}).get("columns", {})
+    return settings.get("chosen_columns", {}), settings.get("sheet_answers", {}), named
 
 
 def _differs(sheet: Mapping[str, Any], before: Mapping[str, Any]) -> bool:
+    if sheet["skipped"] or before.get("unit_answer", "") not in ("", sheet["unit_answer"]):
+        return True
     kinds_before = dict(_kinds(before))
-    return bool(sheet["skipped"]) or any(kinds_before.get(key, kind) != kind for key, kind in _kinds(sheet))
+    return any(kinds_before.get(key, kind) != kind for key, kind in _kinds(sheet))
 
 
 def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
@@ -163,6 +175,7 @@ def unlist_wrong_wines(file: CatalogueFile, *, now: datetime) -> None:
             list(Wine.objects.filter(pk__in=added).select_for_update(no_key=True).order_by("pk").values_list("pk"))
             unused = _find_unused(added, file.merchant_id)
             Wine.objects.filter(pk__in=unused).update(visibility=Wine.Visibility.UNLISTED)
+            LikelyDuplicate.objects.filter(Q(wine__in=unused) | Q(other__in=unused), dismissed_at=None).delete()
             describe(wines=Wine.objects.filter(pk__in=unused), now=now)
 
 

@@ -12,7 +12,7 @@ from pricing.catalogues.readers.building.listing_details import price_for_bottle
 from pricing.catalogues.readers.report.examples import PickedRow
 from pricing.catalogues.readers.report.sheets import UnitQuestion
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_interpreter import RowInterpreter, interpret
+from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import format_volume
 from pricing.names.display_names import with_producer
@@ -41,7 +41,7 @@ def describe(picked: PickedRow, interpreter: RowInterpreter, now: datetime) -> d
     example: dict[str, Any] = {"line": row.line, "wine": with_producer(row.title, row.producer)[:MAX_NAME_LENGTH]}
     example |= dict.fromkeys(("vintage", "bottles", "size_ml", "bottle_price", "currency"))
 
-    read = interpret(row, interpreter.settings, interpreter.style, now)
+    read = interpreter.read(row, now)
     if isinstance(read, RejectedRow):
         return example | {"note": read.reason}
 
@@ -50,7 +50,7 @@ def describe(picked: PickedRow, interpreter: RowInterpreter, now: datetime) -> d
         example["vintage"] = str(details.vintage.year or "NV")
     if details.packing:
         example |= {"bottles": details.packing.pack, "size_ml": details.packing.size_ml}
-    if obstacle := _find_obstacle(read):
+    if obstacle := find_obstacle(read):
         return example | {"note": obstacle}
 
     assert read.price is not None
@@ -78,14 +78,16 @@ def show(example: Mapping[str, Any]) -> ShownOffer:
         size = f"{example['bottles']} × {size}"
 
     price = labels.EXAMPLE_NO_OFFER
-    if example["bottle_price"]:
+    if example["bottle_price"] and example["currency"]:
         price = format_money(Decimal(example["bottle_price"]), example["currency"])
+    elif example["bottle_price"]:
+        price = example["bottle_price"]
 
     vintage = example["vintage"] or labels.EXAMPLE_NOT_STATED
     return ShownOffer(example["line"], example["wine"], vintage, size, price, example["note"])
 
 
-def _find_obstacle(read: ListedPrice) -> str:
+def find_obstacle(read: ListedPrice) -> str:
     """Returns why a row gives no offer, whichever wine it is, or ""."""
     details = read.listed
     if details.terms.is_case and is_mixed_case(details):

@@ -15,8 +15,9 @@ from typing import BinaryIO
 import structlog
 from django.conf import settings
 from django.db import transaction
+from django.db.models import Q, QuerySet
 
-from jobs.lib.database import run
+from jobs.lib.database import execute, run
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.events import REFRESH_CATALOGUE
@@ -26,6 +27,11 @@ log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
 # Sends the bytes as a parameter. Django's own INSERT writes them into its text, at twice the length.
 INSERT_PIECE = "INSERT INTO pricing_cataloguepiece (file_id, number, data) VALUES (%(file)s, %(number)s, %(data)s)"
+COPY_PIECES = """
+INSERT INTO pricing_cataloguepiece (file_id, number, data)
+SELECT %(copy)s, number, data FROM pricing_cataloguepiece WHERE file_id = %(file)s
+"""
+IS_DRAFT = Q(status=Status.UPLOADED, queued=False, preview__isnull=False)
 
 
 class FileTooLargeError(Exception):
@@ -75,19 +81,45 @@ def receive(
     return file
 
 
+def select_sent() -> QuerySet[CatalogueFile]:
+    """Returns the files that merchants have sent, or operators for them, without those that nobody has published."""
+    files = CatalogueFile.objects.filter(Q(settings__isnull=True) | ~Q(settings__has_key="source"))
+    return files.exclude(status=Status.RECEIVING).exclude(status=Status.UPLOADED, queued=False)
+
+
 def import_again(file: CatalogueFile, *, as_of: datetime, now: datetime) -> CatalogueFile | None:
-    """Queues a finished file's content for another import, as the merchant's prices at `as_of`.
+    """Queues a file's content for another import, as the merchant's prices at `as_of`.
 
     Returns the new file, or None if the content has been deleted. The old one keeps its report.
     """
+    is_in_use = file.is_sent and file.status not in CatalogueFile.FINISHED
+    with transaction.atomic():
+        again = copy(file, as_of=as_of, now=now, keeps_content=is_in_use)
+        if again:
+            queue_import(again)
+    return again
+
+
+def copy(file: CatalogueFile, *, as_of: datetime, now: datetime, keeps_content: bool) -> CatalogueFile | None:
+    """Returns a new file with the same content and settings, or None if the content has been deleted."""
     with transaction.atomic():
         same = {name: getattr(file, name) for name in ("merchant", "name", "sha256", "bytes", "charset", "settings")}
-        again = CatalogueFile.objects.create(**same, as_of=as_of, received_at=now, status=Status.UPLOADED, queued=True)
-        if not CataloguePiece.objects.filter(file=file).update(file=again):
+        new = CatalogueFile.objects.create(**same, as_of=as_of, received_at=now, status=Status.UPLOADED)
+        if keeps_content:
+            pieces = execute(COPY_PIECES, {"copy": new.pk, "file": file.pk})
+        else:
+            pieces = CataloguePiece.objects.filter(file=file).update(file=new)
+        if not pieces:
             transaction.set_rollback(True)
             return None
-        publish([import_command(again)])
-    return again
+    return new
+
+
+def queue_import(file: CatalogueFile) -> None:
+    file.queued = True
+    with transaction.atomic():
+        CatalogueFile.objects.filter(pk=file.pk).update(queued=True)
+        publish([import_command(file)])
 
 
 def import_command(file: CatalogueFile) -> NewMessage:

@@ -69,9 +69,14 @@ def rejection_problem(row: RejectedRow, raw: RawRow) -> Problem:
 
 def unmatched_problem(reason: str, raw: RawRow, count: int = 1) -> Problem:
     """Describes an unmatched row. `reason` is a key of labels.UNMATCHED_REASONS, or the listing's `unclear`."""
-    unclear = _UNCLEAR_FIELD.fullmatch(reason)
-    field, text = labels.UNMATCHED_REASONS.get(reason) or (unclear.groups() if unclear else ("", reason))
+    field, text = labels.UNMATCHED_REASONS.get(reason) or describe_unclear(reason)
     return Problem(RejectedRow(raw.line, field, text, raw.source_id), count, getattr(raw, field) if field else "")
+
+
+def describe_unclear(unclear: str) -> tuple[str, str]:
+    """Splits a listing's `unclear` into the field that it is about, if any, and the sentence."""
+    found = _UNCLEAR_FIELD.fullmatch(unclear)
+    return (found[1], found[2]) if found else ("", unclear)
 
 
 def unmatched_reason(listed: ListingDetails) -> str:

@@ -30,7 +30,7 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
 from pricing.constants import TAX_UNKNOWN
-from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
+from pricing.models import CatalogueFile, CatalogueSettings, Merchant, PriceSource
 from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
 from pricing.tables.decoding import encoding_named
 from pricing.tables.limits import FileLimits, UnreadableFileError
@@ -38,11 +38,24 @@ from pricing.tables.row_count import check_row_count
 from pricing.tables.text_stream import open_texts
 
 MAX_QUESTIONS = 5  # in the reason for a refusal; the report has all
-OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us")  # fields of FileSettings that are not stored in "file"
+OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us", "is_preview")  # of FileSettings, not stored in "file"
 
 
 class FileRefusedError(Exception):
     """Nothing of the file is imported. The message says why and what to do."""
+
+
+class DecimalSignError(FileRefusedError):
+    """The prices do not show which sign is the decimal one. `cells` are some of them."""
+
+    def __init__(self, error: UnclearNumbersError) -> None:
+        self.cells = list(error.cells[:5])
+        super().__init__(f"{error} For example: {', '.join(self.cells)}. Nothing was imported.")
+
+
+def load_settings(merchant: Merchant) -> CatalogueSettings:
+    """Returns the merchant's settings, or the defaults if an operator has deleted them."""
+    return CatalogueSettings.objects.filter(merchant=merchant).first() or CatalogueSettings(merchant=merchant)
 
 
 def file_limits() -> FileLimits:
@@ -71,12 +84,13 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
         raise FileRefusedError(f"The merchant's catalogue settings are not valid. {error}") from None
     values["encoding"] = encoding_named(charset) or values["encoding"]
     values["open_end"] = values["open_end"] or _has_open_end(stored.merchant_id)
-    chosen = values.pop("chosen_columns")
+    chosen, answers = values.pop("chosen_columns"), values.pop("sheet_answers")
     for name in OTHER_SETTINGS:
         del values[name]
     return {
         "file": {**values, "columns": dict(values["columns"])},
         "chosen_columns": chosen,
+        "sheet_answers": answers,
         "merchant_tax": stored.merchant.tax,
         "absent": stored.absent,
         "smallest_share": stored.smallest_share,
@@ -115,14 +129,16 @@ def _is_from_pages(file: CatalogueFile) -> bool:
 class CatalogueReader:
     """Reads one file once and counts its rows. `remarks` has the first rows that could not be read."""
 
-    def __init__(self, file: CatalogueFile) -> None:
+    def __init__(self, file: CatalogueFile, *, is_preview: bool = False) -> None:
         assert file.settings is not None  # see snapshot_settings
         self.settings = FileSettings(
             **file.settings["file"],
             chosen_columns=file.settings.get("chosen_columns", {}),
+            sheet_answers=file.settings.get("sheet_answers", {}),
             shop=file.merchant.name,
             merchant_tax=file.settings.get("merchant_tax", TAX_UNKNOWN),
             is_written_by_us=_is_from_pages(file),
+            is_preview=is_preview,
         )
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []
@@ -197,8 +213,7 @@ class CatalogueReader:
         try:
             return RowInterpreter(self.settings, self._prices.style())
         except UnclearNumbersError as error:
-            cells = ", ".join(error.cells[:5])
-            raise FileRefusedError(f"{error} For example: {cells}. Nothing was imported.") from None
+            raise DecimalSignError(error) from None
 
     def _describe_sheet(self, sheet: SheetReport) -> dict[str, Any]:
         """Replaces the sheet's example rows by their offers, or by none if we cannot read the file's prices."""

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from datetime import datetime
+from typing import Any
 
 from django.conf import settings
-from django.db.models import Q, QuerySet
+from django.db.models import Max, Q, QuerySet
 
 from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from pricing.catalogues import staging
+from pricing.catalogues import files, staging
 from pricing.listings import scheduled_jobs as listings_jobs
 from pricing.models import CatalogueFile, CataloguePiece
 
@@ -23,7 +24,7 @@ FILES_PER_CHUNK = 20
 def purge(run: Run) -> None:
     """Deletes the bytes of old files, later their reports; incomplete uploads; old unmatched listings. A scheduled job.
 
-    Files that are not imported yet keep their bytes, however old they are.
+    Files that wait for a worker keep their bytes, however old they are.
     """
     now = database.now()
     chunks = Chunks(run)
@@ -37,12 +38,18 @@ def purge(run: Run) -> None:
 def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
     before = read_downtimes().before(now, settings.CATALOGUE_RETENTION)
     old = CataloguePiece.objects.filter(file__status__in=CatalogueFile.FINISHED, file__received_at__lt=before)
-    return old.order_by("file", "number")
+    return old.exclude(file__in=_last_lists()).order_by("file", "number")
+
+
+def _last_lists() -> QuerySet[Any]:
+    """Returns the ID of each merchant's last imported list, which a changed answer has to import again."""
+    imported = files.select_sent().filter(status=Status.DONE, late=False)
+    return imported.order_by().values("merchant").annotate(last=Max("pk")).values("last")
 
 
 def _old_files(now: datetime) -> QuerySet[CatalogueFile]:
     expired = Q(status__in=CatalogueFile.FINISHED, received_at__lt=now - settings.CATALOGUE_REPORT_RETENTION)
     incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
-    preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source")
-    not_followed = preview & Q(received_at__lt=read_downtimes().before(now, settings.CATALOGUE_RETENTION))
-    return CatalogueFile.objects.filter(expired | incomplete | not_followed).order_by("received_at")
+    preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source") | files.IS_DRAFT
+    unused = preview & Q(received_at__lt=read_downtimes().before(now, settings.CATALOGUE_RETENTION))
+    return CatalogueFile.objects.filter(expired | incomplete | unused).order_by("received_at")

@@ -91,6 +91,29 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
     yield "reads the alert email"
 
 
+def walk_with_price_list(page: Page) -> Iterator[str]:
+    """Yields after each step of an operator whose merchant has mailed a file."""
+    page.goto("/shops")
+    page.get_by_role("link", name="Upload a price list").click()
+    yield "opens the upload"
+    content = b"Wine,Pack,Trade price,Shop price\nHollin Barolo 2019,6,240,300\nMarten Rioja 2018,1,10,14\n"
+    page.get_by_label("Price list").set_input_files({"name": "may.csv", "mimeType": "text/csv", "buffer": content})
+    page.get_by_label("Merchant").fill("Cave Essai")
+    page.get_by_role("button", name="Show preview").click()
+    page.get_by_label("Which currency").select_option("EUR")
+    page.get_by_label("Yes, they include it").check()
+    page.get_by_label("Trade price").select_option("")
+    page.get_by_label("Shop price").select_option("price")
+    page.get_by_label("The whole case").check()
+    yield "uploads the file"
+    page.get_by_role("button", name="Show offers").click()
+    expect(page.locator("main")).to_contain_text("€50.00")
+    yield "answers"
+    page.get_by_role("button", name="Publish prices").click()
+    expect(page.locator("main")).to_contain_text("New: 2")
+    yield "publishes"
+
+
 def begin(browser: Browser, terminal: Path) -> tuple[Page, str]:
     link = wait_until(lambda: re.search(r"http\S+/setup#\w+\n", terminal.read_text()), what="the link")[0].strip()
     context = browser.new_context(timezone_id=ZONE, reduced_motion="reduce", base_url=link.partition("/setup")[0])
@@ -107,6 +130,7 @@ def test_a_new_operator_gets_the_first_alert_email_in_ten_steps(browser: Browser
     page.frame_locator("iframe").get_by_role("link", name="See all offers").click()
     page.wait_for_url(f"{address}/wines/*")
     expect(page.get_by_role("link", name="Shops", exact=True)).to_be_visible()
+    assert len(list(walk_with_price_list(page))) <= 4
     assert not any(link.partition("#")[2] in url for url in requested)
     assert re.findall(r"http\S+", terminal.read_text()) == [link]
     assert not re.search(r"\[(info|INFO)|Content-Type|Traceback", terminal.read_text())
@@ -125,6 +149,8 @@ def test_the_pages_of_operators_have_no_fault(browser: Browser, terminal: Path, 
         page.evaluate("document.documentElement.style.fontSize = ''")
 
     for step in walk(page, link, shop):
+        look(step)
+    for step in walk_with_price_list(page):
         look(step)
     for path in ("/shops", "/shops/1", "/shops/add", "/shops/requested", "/shops/pages", "/setup"):
         page.goto(path)

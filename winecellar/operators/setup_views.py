@@ -12,6 +12,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods
 
+from pricing.catalogues.files import select_sent
 from pricing.following.sources.selectors import shops
 from pricing.following.sources.views import ShopFlow
 from winecellar.accounts import local_browsers
@@ -32,8 +33,9 @@ UNFINISHED = "setup_is_unfinished"  # in the session, so that other pages can le
 def create_account(request: HttpRequest) -> HttpResponse:
     if setup_links.has_operator():
         if request.session.get(UNFINISHED):
-            shop = shops().filter(followed_at__isnull=False, stopped_at=None).first()
-            return redirect("setup-email", shop.pk) if shop else redirect("setup-shop")
+            if shop := shops().filter(followed_at__isnull=False, stopped_at=None).first():
+                return redirect("setup-email", shop.pk)
+            return redirect("setup-email" if select_sent().exists() else "setup-shop")
         return render(request, "operators/setup_done.html", status=410)
     form = OperatorForm(request.POST if request.method == "POST" else None)
     if form.is_valid():

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from types import MappingProxyType
+from typing import TypedDict
 
 from pricing.constants import CURRENCIES, TAX_UNKNOWN, TAXES
 from pricing.tables.csv_cells import DELIMITERS
@@ -81,6 +82,14 @@ class ColumnKind(StrEnum):
 NO_COLUMNS: Mapping[str, str] = MappingProxyType({})
 
 
+class SheetAnswers(TypedDict, total=False):
+    """What a person has said of a sheet, besides the kinds of its columns."""
+
+    unit: str  # their answer to “bottle or case?”
+    unanswered: dict[str, str]  # the kinds of prices, by their keys, that they have chosen without that answer
+    is_absent: bool  # the list no longer had this sheet, so its lack of an answer holds up no other
+
+
 @dataclass(frozen=True, slots=True)
 class FileSettings:
     """How to read one merchant's files. Empty settings are detected from the file.
@@ -100,9 +109,11 @@ class FileSettings:
     open_end: bool = False  # files end without a line break, so that a missing one does not mean a cut-off file
     # The ColumnKind or "" that a person chose, by sheet: see columns/saved_choices.py. None: the sheet is left out.
     chosen_columns: Mapping[str, Mapping[str, str] | None] = field(default_factory=dict)
+    sheet_answers: Mapping[str, SheetAnswers] = field(default_factory=dict)
     shop: str = ""  # the merchant's name, which shop systems fill in as the brand of every product
     merchant_tax: str = TAX_UNKNOWN  # the merchant's own setting; without `tax`, it chooses between price columns
     is_written_by_us: bool = False  # from a shop's pages, so each price is for what its title names
+    is_preview: bool = False  # a person can still answer, so we read as far as we can
 
     def __post_init__(self) -> None:
         allowed: tuple[tuple[str, str, frozenset[str] | set[str]], ...] = (

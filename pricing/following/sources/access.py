@@ -20,6 +20,11 @@ def require(request: HttpRequest, *permissions: str) -> None:
         raise PermissionDenied
 
 
+def may_upload(request: HttpRequest) -> bool:
+    """Returns whether the user may upload price lists, and answer our questions about them."""
+    return request.user.has_perms(("pricing.add_cataloguefile", "pricing.change_cataloguesettings"))
+
+
 def operator_page(*permissions: str) -> Callable[[View], View]:
     """Asks for signing in and a second factor as the admin does, and for one of the permissions."""
 

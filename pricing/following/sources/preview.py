@@ -4,18 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
-from datetime import datetime
 from decimal import Decimal
 from typing import Any, NamedTuple
 
 from django.template.defaultfilters import pluralize
 
 from pricing import labels
-from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_interpreter import RowInterpreter, interpret
+from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.row_source import CatalogueReader
-from pricing.constants import PRICE_CURRENCY
 from pricing.listings.identifying import identify
 from pricing.models import CatalogueFile
 from pricing.money.amounts import format_money
@@ -33,13 +29,13 @@ DEDUCTIONS = ("not_wine", "unlisted", "unclear", "sold_out", "no_price", "repeat
 
 def summarize(file: CatalogueFile) -> dict[str, Any]:
     """Returns what an import would do with the products, and some examples. Raises FileRefusedError."""
-    reader = CatalogueReader(file)
+    reader = CatalogueReader(file, is_preview=True)
     try:
         rows = [row for batch in reader.batches(ROWS_AT_ONCE) for n, row in batch if n is not None]
     finally:
         CatalogueFile.objects.filter(pk=file.pk).update(sheets=reader.sheets())
     interpreter = reader.finish()
-    read = [_interpret(row, interpreter, file.as_of) for row in rows]
+    read = [interpreter.read(row, file.as_of) for row in rows]
     prices = [each for each in read if not isinstance(each, RejectedRow)]
     rejected = Counter(each.reason for each in read if isinstance(each, RejectedRow))
     found = _identify(file, prices)
@@ -61,16 +57,6 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
             for each in shown[:EXAMPLES]
         ],
     }
-
-
-def _interpret(row: RawRow, interpreter: RowInterpreter, now: datetime) -> ListedPrice | RejectedRow:
-    """Leaves out the currency if neither the list nor the shop names it, since the operator can enter it."""
-    settings, style = interpreter.settings, interpreter.style
-    read = interpret(row, settings, style, now)
-    if settings.currency or not isinstance(read, RejectedRow) or read.field != "currency":
-        return read
-    assumed = interpret(row, replace(settings, currency=PRICE_CURRENCY), style, now)
-    return assumed if isinstance(assumed, RejectedRow) else replace(assumed, currency="")
 
 
 class _PreviewProduct(NamedTuple):

@@ -94,10 +94,7 @@ def shops() -> QuerySet[PriceSource]:
 
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
     """Counts the wines and the held prices of rows of `for_status`: 2 queries."""
-    merchant_ids = [source.merchant_id for source in sources if source.merchant_id]
-    wines = dict(fetch_tuples(COUNT_WINES, [merchant_ids]))
-    held_prices = HeldPrice.objects.filter(merchant__in=merchant_ids)
-    held: dict[str | None, int] = dict(held_prices.values_list("merchant").annotate(Count("pk")))
+    wines, held = count_offers([source.merchant_id for source in sources if source.merchant_id])
     return [
         ShopStatus(
             source=source,
@@ -107,6 +104,12 @@ def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
         )
         for source in sources
     ]
+
+
+def count_offers(merchant_ids: list[str]) -> tuple[dict[str | None, int], dict[str | None, int]]:
+    """Returns the wines in stock and the held prices, by merchant."""
+    held_prices = HeldPrice.objects.filter(merchant__in=merchant_ids).values_list("merchant").annotate(Count("pk"))
+    return dict(fetch_tuples(COUNT_WINES, [merchant_ids])), dict(held_prices)
 
 
 def has_unused_webhooks(source: PriceSource, now: datetime) -> bool:

@@ -41,8 +41,9 @@ FROM pricing_winealias WHERE wine_id = ANY (%(ids)s) ORDER BY id
 # Listings have their prices in the shop's currency, and offers also those that were sent by wine ID.
 LOAD_PRICES = f"""
 SELECT wine_id, currency, price::float / coalesce(pack, 1) FROM pricing_listing
-WHERE wine_id = ANY (%(ids)s) AND price IS NOT NULL
-UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_anyoffer WHERE wine_id = ANY (%(ids)s)
+WHERE wine_id = ANY (%(ids)s) AND price IS NOT NULL AND merchant_id <> %(misread)s
+UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_anyoffer
+WHERE wine_id = ANY (%(ids)s) AND merchant_id <> %(misread)s
 """  # noqa: S608
 INSERT_KEYS = """
 INSERT INTO pricing_winekey (key, wine_id) SELECT * FROM unnest(%s::bigint[], %s::text[]) ON CONFLICT DO NOTHING
@@ -51,9 +52,13 @@ MARK_KEYS = "UPDATE pricing_wine SET keys_version = %s WHERE id = ANY (%s) AND k
 
 
 class KnownWines:
-    """The wines that have been loaded or added so far. `aliases` has those of each wine, the oldest first."""
+    """The wines that have been loaded or added so far. `aliases` has those of each wine, the oldest first.
 
-    def __init__(self) -> None:
+    The stored prices of a `misread_merchant` are left out, since they may be wrong sixfold.
+    """
+
+    def __init__(self, *, misread_merchant: str = "") -> None:
+        self._misread_merchant = misread_merchant
         self.by_id: dict[str, KnownWine] = {}
         self.aliases: dict[KnownWine, list[Alias]] = defaultdict(list)
         self._by_key: dict[int, list[KnownWine]] = defaultdict(list)
@@ -88,7 +93,7 @@ class KnownWines:
                 vintage = None if known.vintage_unknown else Vintage(known.vintage)
                 known.add_alias(Description(title, vintage, known.size_ml, *details))
                 self.aliases[known].append(Alias(AliasSource(merchant_id, source_id), known.descriptions[-1]))
-        for wine_id, currency, price in fetch_by_index(LOAD_PRICES, ids):
+        for wine_id, currency, price in fetch_by_index(LOAD_PRICES, {**ids, "misread": self._misread_merchant}):
             if known := self.by_id.get(wine_id):
                 known.prices.setdefault(currency, []).append(price)
 

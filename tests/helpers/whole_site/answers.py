@@ -46,6 +46,7 @@ OF_VIEW = {
     "account_email": {"email": "vera@mailbox.example"},
     "alert-add": {"url": "https://shop.example/bottle"},
     "shop-add": {"address": "https://shop.example"},
+    "list-upload": {"file": b"title,price\nClos Neuf 2016,20.00\n"},
     "setup-shop": {"address": "https://shop.example"},
     "buy": {"is_adult": "on"},
     "cellar-import": {"file": CELLAR_FILE.encode()},

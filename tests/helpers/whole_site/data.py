@@ -23,6 +23,7 @@ from pricing.events import PRICE_CHANGED
 from pricing.feeds import credentials
 from pricing.following.sources import services as sources
 from pricing.models import Availability, FetchHost, HeldPrice, IgnoredWebhook, LikelyDuplicate, Listing
+from pricing.uploads import services as uploads
 from tests.helpers import cast
 from tests.helpers.accounts import PASSWORD
 from tests.helpers.catalogues.importing import go_on, received
@@ -211,6 +212,8 @@ def _add_operators_work() -> list[str]:
     publish_broken_events(merchant, count=3, broken=1)
     run_pending("price-history", raise_errors=False)
     file = go_on(received(merchant, b"title,price\nClos Neuf 2016,20.00\n", send=True))
+    price_list = [b"Wine,Price incl. VAT (EUR)\nClos Neuf 2016,20.00\n"]
+    draft = uploads.upload(merchant=None, merchant_name="Cave Essai", name="list.csv", data=price_list, by="", now=now)
     run_job("due-sources")
     credentials.create_key(merchant=merchant, note="", now=now)
     credentials.create_secret(merchant=merchant, kind="shopify", note="", now=now)
@@ -235,6 +238,7 @@ def _add_operators_work() -> list[str]:
     unmatched = Listing.objects.create(merchant=merchant, source_id="red", title="Red", name="red", pack=1, size_ml=750)
     return [
         change_url(Listing, unmatched.pk),
+        *("/shops/upload", f"/shops/lists/{draft.pk}", f"/shops/merchants/{merchant.pk}"),
         *(f"/admin/pricing/cataloguefile/{file.pk}/{page}/" for page in ("change", "columns")),
         *(f"/admin/pricing/correction/{page}/{wine.pk}/" for page in ("merge", "family")),
         f"/admin/pricing/correction/move/{listed}/",

@@ -5,6 +5,7 @@ import re
 import pytest
 from django.urls import reverse
 
+from jobs.testing import run_job
 from pricing import labels
 from pricing.catalogues.open_questions import find_open_questions
 from pricing.catalogues.readers.building import builder
@@ -20,6 +21,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HEAD = "Wine,Vintage,Pack,Price"
 PACKS = csv("Marten Rioja,2018,1,14.00", "Hollin Barolo,2019,6,60.00", head=HEAD)
 BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
+NO_ANSWER = {"unanswered": {"price": "price"}}
 
 
 @pytest.fixture
@@ -88,7 +90,7 @@ def test_showing_the_offers_keeps_the_answer(shop, operator):
 
 def test_an_answer_of_an_earlier_release_stays_also_for_a_renamed_sheet(shop, operator):
     file = taken(shop, PACKS, chosen_columns={"March": {"price": "price"}})
-    assert list_buttons(operator.get(open_choice(operator, file)[0]).text) == []
+    assert list_buttons(operator.get(open_choice(operator, file)[0]).text) == [False, True]
     assert (save(operator, {}), prices()) == (False, [10, 14])
 
 
@@ -96,7 +98,7 @@ def test_an_answer_of_an_earlier_release_stays_also_for_a_renamed_sheet(shop, op
     "earlier",
     [
         {"chosen_columns": {"": {"price": "price"}}, "columns": {"price": "Price"}},
-        {"chosen_columns": {"March": {"price": "price"}, "April": {"UNANSWERED price": "price"}}},
+        {"chosen_columns": {"March": {"price": "price"}, "April": {}}, "sheet_answers": {"April": NO_ANSWER}},
     ],
     ids=["overruled by a setting", "not for all sheets"],
 )
@@ -131,24 +133,43 @@ def test_changing_the_column_to_a_price_per_bottle_is_the_answer_one_bottle(shop
 
 
 def test_a_renamed_sheet_does_not_take_the_title_of_a_sheet_without_an_answer(shop, operator):
-    taken(shop, PACKS, chosen_columns={"Shop": {"UNANSWERED price": "bottle_price"}, "Cases": {"price": "price"}})
+    answers = {"Shop": {"unanswered": {"price": "bottle_price"}}}
+    taken(shop, PACKS, chosen_columns={"Shop": {}, "Cases": {"price": "price"}}, sheet_answers=answers)
     assert prices() == [14]
 
 
 def test_a_sheet_that_was_absent_for_a_while_keeps_its_columns(shop, operator):
-    absent = {"wine": "title", "UNANSWERED taler": "price", "price": ""}
-    taken(shop, PACKS, chosen_columns={"": {"wine": "title"}, "Sheet 0": absent})
+    chosen = {"": {"wine": "title"}, "Sheet 0": {"wine": "title", "price": ""}}
+    taken(shop, PACKS, chosen_columns=chosen, sheet_answers={"Sheet 0": {"unanswered": {"taler": "price"}}})
     save(operator, BOTTLE)
     taken(shop, workbook([["Wine", "Price", "Taler"], ["Falk Riesling 2020", 9, 15]]), hours=24)
     assert 15 in prices()
 
 
 def test_an_answer_holds_for_later_sheets_although_an_earlier_one_had_none(shop, operator):
-    taken(shop, PACKS, chosen_columns={"January": {"UNANSWERED price": "price"}})
+    taken(shop, PACKS, chosen_columns={"January": {}}, sheet_answers={"January": NO_ANSWER})
     assert save(operator, CASE) is False
     renamed = workbook([["Wine", "Vintage", "Pack", "Price"], ["Hollin Barolo", 2019, 6, 72]])
     taken(shop, renamed, hours=24)
     assert 12 in prices()
+
+
+def test_an_upgrade_moves_the_marks_out_of_the_columns_and_no_case_is_divided_meanwhile(shop, operator):
+    marked = {
+        "": {"wine": "title", "UNANSWERED price": "price"},
+        "March": {"price": "bottle_price", "ONE BOTTLE": "", "ABSENT SHEET": ""},
+        "Notes": None,
+    }
+    taken(shop, csv("Marten Rioja,2018,1,14.00", head=HEAD))
+    taken(shop, PACKS, hours=1, chosen_columns=marked)
+    assert prices() == [14]
+
+    run_job("sheet-answers")
+    stored = CatalogueSettings.objects.get()
+    assert stored.chosen_columns == {"": {"wine": "title"}, "March": {"price": "bottle_price"}, "Notes": None}
+    assert stored.sheet_answers == {"": NO_ANSWER, "March": {"unit": "bottle", "is_absent": True}}
+    assert CatalogueFile.objects.latest("pk").settings["sheet_answers"] == stored.sheet_answers
+    assert (taken(shop, PACKS, hours=2).status, prices()) == ("done", [14])
 
 
 def test_the_first_list_after_an_upgrade_ends_a_sale_price_that_we_had_divided(shop, monkeypatch):

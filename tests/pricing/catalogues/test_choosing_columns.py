@@ -8,7 +8,7 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing.catalogues import report
-from pricing.models import CatalogueFile, CatalogueSettings, Wine
+from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Wine
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, go_on, prices, shelf, taken
 from tests.helpers.catalogues.reading import workbook
@@ -40,8 +40,9 @@ def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant
     assert prices() == {"wn_1": "20.00"}
     assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings["file"]
     assert prices() == {"wn_1": "21.00"}
-    client.post(address, guess)  # an older file is not imported again
-    assert CatalogueFile.objects.count() == 3
+    client.post(address, guess | {"sheet0-unit": "case"})  # an older file's page corrects the newest list
+    go_on(CatalogueFile.objects.latest("pk"), hours=24)
+    assert list(AnyOffer.objects.filter(withdrawn_at=None).values_list("case_price", flat=True)) == [21]
 
 
 @pytest.mark.slow

@@ -478,7 +478,7 @@ def aged(files, days):
 
 
 @pytest.mark.slow
-def test_purging_deletes_old_bytes_and_older_reports_but_no_file_that_is_not_imported_yet(merchant, monkeypatch):
+def test_purging_deletes_old_bytes_and_older_reports_but_not_the_last_list_or_one_that_waits(merchant, monkeypatch):
     monkeypatch.setattr(scheduled_jobs, "PIECES_PER_CHUNK", 1)
     monkeypatch.setattr(scheduled_jobs, "FILES_PER_CHUNK", 1)
     old = [taken(merchant, csv(f"sku-{n},Corkscrew,,,9.00,USD"), hours=n) for n in range(3)]
@@ -490,8 +490,8 @@ def test_purging_deletes_old_bytes_and_older_reports_but_no_file_that_is_not_imp
     assert purged() == (0, 1)
     assert not CatalogueFile.objects.filter(pk=receiving.pk).exists()
     aged(everything, 15)
-    assert purged() == (3, 0)
-    assert set(CataloguePiece.objects.values_list("file", flat=True)) == {waiting.pk}
+    assert purged() == (2, 0)
+    assert set(CataloguePiece.objects.values_list("file", flat=True)) == {waiting.pk, old[-1].pk}
     aged(everything, 401)
     assert purged() == (0, 3)
     assert not CatalogueFile.objects.filter(pk__in=[file.pk for file in old]).exists()

@@ -280,7 +280,11 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
         "This code does not know the column address_changes of accounts_user. "
+        "This code does not know the column sheet_answers of pricing_cataloguesettings. "
         "This code does not know the column short_files of pricing_cataloguesettings. "
+        "This code does not know the column changes of pricing_cataloguefile. "
+        "This code does not know the column preview of pricing_cataloguefile. "
+        "This code does not know the column title of pricing_catalogueremark. "
         "This code does not know the column price of pricing_missingrow. "
         "This code does not know the column ends_at of pricing_listing. "
         "This code does not know the column is_contradicted of pricing_pricesource. "

@@ -43,7 +43,6 @@ from pricing.catalogues.readers.columns.drinks import Categories
 from pricing.catalogues.readers.columns.guesses import guess_columns
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kinds_named
 from pricing.catalogues.readers.columns.layout import Layout, read_layout
-from pricing.catalogues.readers.columns.saved_choices import UNANSWERED
 from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.columns.tags import TagColumns
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
@@ -110,8 +109,8 @@ class RowBuilder:
         is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
         self.is_unit_chosen = is_unit_chosen(self.price, settings) and not layout.is_unit_unanswered
         # Below the title “Prices per bottle”, the column keeps that kind also after the answer “the whole case”.
-        means_one_bottle = layout.is_one_bottle or layout.context.per != PER_BOTTLE
-        self.is_bottle_chosen = self.is_unit_chosen and self.price.kind == ColumnKind.BOTTLE_PRICE and means_one_bottle
+        means_one_bottle = self.price.kind == ColumnKind.BOTTLE_PRICE and layout.unit != PER_CASE
+        self.is_bottle_chosen = self.is_unit_chosen and means_one_bottle
         self.cases = CaseRows(
             title=title_column if ColumnKind.TITLE in places else self.column(ColumnKind.TITLE_REST),
             size=self.size_column,
@@ -141,6 +140,13 @@ class RowBuilder:
         self.headings = 0
         self.doubted: list[tuple[Column, Callable[[str], bool]]] = []
         self._enter(layout.context)
+
+    @property
+    def unit_answer(self) -> str:
+        """Returns what a person has said that a plain price is for, or ""."""
+        if not self.is_unit_chosen or self.price.per or self.price.kind == ColumnKind.CASE_PRICE:
+            return ""
+        return PER_BOTTLE if self.is_bottle_chosen else PER_CASE
 
     def place(self, kind: str) -> int:
         return self.places.get(kind, EMPTY)
@@ -433,7 +439,8 @@ class TableFormat:
 
     def open_sheet(self, text: Text, settings: FileSettings, keep_alive: KeepAlive = do_nothing) -> Sheet:
         """Raises UnreadableFileError."""
-        chosen = (key.removeprefix(UNANSWERED) for choice in settings.chosen_columns.values() for key in choice or ())
+        chosen = [key for kinds in settings.chosen_columns.values() for key in kinds or ()]
+        chosen += [key for answers in settings.sheet_answers.values() for key in answers.get("unanswered", ())]
         own = Kind("", "", tuple(filter(None, map(normalize_name, (*settings.columns.values(), *chosen)))))
         sheet = Sheet(text, (*self.kinds, own), delimiter=settings.delimiter, fixed=self.fixed)
         return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)

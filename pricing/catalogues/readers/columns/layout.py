@@ -10,13 +10,7 @@ from pricing.catalogues.readers.cells import sections
 from pricing.catalogues.readers.cells.sections import Context
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.price_choice import choose_prices
-from pricing.catalogues.readers.columns.saved_choices import (
-    ONE_BOTTLE,
-    SheetChoices,
-    find_kind,
-    find_sheet_choices,
-    is_unanswered,
-)
+from pricing.catalogues.readers.columns.saved_choices import find_sheet_choices
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.tables.headers import PER_CASE, find_pack, read_name
@@ -30,7 +24,7 @@ class Layout:
     """The columns of a sheet, the place of each kind, and what is stated for all rows.
 
     A sheet with a `problem` cannot be read. `is_unit_unanswered`: a person has chosen the price's column, but has not
-    said whether it is for a bottle or a case. `is_one_bottle`: their answer was “one bottle”.
+    said whether it is for a bottle or a case. `unit` is the answer that they gave.
     """
 
     columns: list[Column]
@@ -38,7 +32,7 @@ class Layout:
     context: Context
     problem: str = ""
     is_unit_unanswered: bool = False
-    is_one_bottle: bool = False
+    unit: str = ""
 
     @property
     def is_price_list(self) -> bool:
@@ -59,8 +53,8 @@ def read_layout(
     stated = _read_sheet_context(sheet)
     named, problem = _find_named(sheet.header, settings.columns)
     keys = column_keys(sheet.header)
-    choices = find_sheet_choices(settings.chosen_columns, sheet.name)
-    chosen = _find_chosen(keys, choices)
+    choices = find_sheet_choices(settings.chosen_columns, settings.sheet_answers, sheet.name)
+    chosen = {place: choices.kinds[key] for place, key in enumerate(keys) if key in choices.kinds}
 
     columns = _override(guesses, {place: kind for kind, place in named.items()})
     columns = _clear_ignored(columns, chosen)
@@ -69,10 +63,10 @@ def read_layout(
     if kept:
         columns = _keep(columns, kept)
 
-    layout = Layout(columns, _find_places(columns, named, guesses), stated, is_one_bottle=ONE_BOTTLE in choices)
+    layout = Layout(columns, _find_places(columns, named, guesses), stated, unit=choices.unit)
     if price := layout.price:
         context = sections.combine((stated, _read_price_context(price)))
-        layout = replace(layout, context=context, is_unit_unanswered=is_unanswered(choices, keys[price.place]))
+        layout = replace(layout, context=context, is_unit_unanswered=keys[price.place] in choices.unanswered)
     return replace(layout, problem=problem or _find_problem(layout))
 
 
@@ -124,12 +118,6 @@ def _find_named(header: Sequence[str], names: Mapping[str, str]) -> tuple[dict[s
             missing = f"The column “{name}” is missing. Your settings use it for {kind}."
             problem = _two_columns(name) if places else missing
     return found, problem
-
-
-def _find_chosen(keys: Sequence[str], choices: SheetChoices) -> dict[int, str]:
-    """Returns the chosen kinds by place."""
-    kinds = (find_kind(choices, key) for key in keys)
-    return {place: kind for place, kind in enumerate(kinds) if kind is not None}
 
 
 def _clear_ignored(columns: Sequence[Column], chosen: Mapping[int, str]) -> list[Column]:

@@ -1,57 +1,61 @@
-"""Reads the setting `chosen_columns`, in which a sheet has the kinds of its columns by their keys. Pure.
+"""Reads what a person has said of a merchant's sheets: the settings `chosen_columns` and `sheet_answers`. Pure.
 
-A price's entry also has the answer to “bottle or case?”. Its marks cannot be keys of columns, which are lower case.
-
-{"price": "price"}             The price of a row with a case is for the whole case.
-{"price": "bottle_price"}      Prices are for one bottle. A row below a heading such as “Cases of 6” waits, unless the
-                               kind only repeats the sheet's title. Then the heading counts.
-the same and "ONE BOTTLE"      A person has said “one bottle”, so such a row waits in spite of the title.
-{"UNANSWERED price": "price"}  A person has chosen the column, but given no answer. Its kind may be either of these.
+In `chosen_columns`, a sheet has the kinds of its columns by their keys. The kind of its price is also the answer to
+“bottle or case?”: with `price`, a row with a case is priced as a whole, and with `bottle_price` by the bottle.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from typing import NamedTuple
 
-from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.options import ColumnKind, SheetAnswers
 
-UNANSWERED = "UNANSWERED "
-ONE_BOTTLE = "ONE BOTTLE"
-ABSENT = "ABSENT SHEET"  # the list no longer had this sheet, so its lack of an answer holds up no other
-SheetChoices = Mapping[str, str]
+KINDS_TO_ANSWER = (ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
+ChosenColumns = Mapping[str, Mapping[str, str] | None]
 
 
-def find_sheet_choices(chosen_columns: Mapping[str, SheetChoices | None], sheet_name: str) -> SheetChoices:
+class SheetChoices(NamedTuple):
+    """The chosen `kinds` by the keys of columns, those of them that are `unanswered` prices, and the `unit`."""
+
+    kinds: Mapping[str, str]
+    unanswered: Collection[str]
+    unit: str
+
+
+def find_sheet_choices(chosen: ChosenColumns, answers: Mapping[str, SheetAnswers], sheet_name: str) -> SheetChoices:
     """Returns the choices for a sheet. One with a new name takes those of the other sheets, and their doubts."""
-    if own := chosen_columns.get(sheet_name):
+    own = read_own_choices(chosen, answers, sheet_name)
+    if own.kinds:
         return own
 
     of_absent: dict[str, str] = {}  # prices without an answer, which count only if no other sheet has the column
     kinds: dict[str, str] = {}
     unanswered = set()
-    for choices in filter(None, chosen_columns.values()):
-        for marked_key, kind in choices.items():
-            key = marked_key.removeprefix(UNANSWERED)
-            if key == marked_key:
+    units = set()
+    for name in chosen:
+        other = read_own_choices(chosen, answers, name)
+        units.add(other.unit)
+        for key, kind in other.kinds.items():
+            if key not in other.unanswered:
                 kinds[key] = kind
-            elif ABSENT in choices:
+            elif answers[name].get("is_absent"):
                 of_absent[key] = kind
             else:
                 kinds[key] = kind
                 unanswered.add(key)
 
     unanswered |= of_absent.keys() - kinds.keys()
-    of_others = {}
-    for key, kind in (of_absent | kinds).items():
-        needs_answer = key in unanswered and kind in (ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE)
-        of_others[UNANSWERED + key if needs_answer else key] = kind
-    return of_others
+    kinds = of_absent | kinds
+    units.discard("")
+    common_unit = units.pop() if len(units) == 1 else ""
+    return SheetChoices(kinds, {key for key in unanswered if kinds[key] in KINDS_TO_ANSWER}, common_unit)
 
 
-def find_kind(choices: SheetChoices, key: str) -> str | None:
-    """Returns the kind that was chosen for a column, "" if it is to be ignored, or None without a choice."""
-    return choices.get(UNANSWERED + key, choices.get(key))
-
-
-def is_unanswered(choices: SheetChoices, key: str) -> bool:
-    return UNANSWERED + key in choices
+def read_own_choices(chosen: ChosenColumns, answers: Mapping[str, SheetAnswers], sheet_name: str) -> SheetChoices:
+    kinds = chosen.get(sheet_name)
+    if kinds is None:  # the sheet is left out, or an operator has emptied the setting
+        return SheetChoices({}, (), "")
+    own = answers.get(sheet_name, {})
+    unanswered = own.get("unanswered", {})
+    return SheetChoices({**unanswered, **kinds}, unanswered.keys() - kinds.keys(), own.get("unit", ""))

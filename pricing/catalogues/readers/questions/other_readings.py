@@ -45,9 +45,19 @@ def ask_about_price(sheet: ScannedSheet, layout: Layout, settings: FileSettings)
             rivals.append(column)
 
     if rivals:
-        titles = " or ".join(f"“{column.title}”" for column in (price, *rivals[:MAX_LISTED]))
-        text = f"Which column is the price that customers pay: {titles}?"
-        yield Question(price.place, text, is_about_reading=True, rivals=tuple(column.place for column in rivals))
+        yield _ask_which_price(price, rivals)
+
+
+def ask_about_tie(layout: Layout) -> Question | None:
+    """Asks which column is the price, if several are equally likely. An import cannot read such a sheet."""
+    rivals = [column for column in layout.columns if column.tied and column.resembles == ColumnKind.PRICE]
+    return _ask_which_price(layout.price, rivals) if layout.price and layout.is_price_list and rivals else None
+
+
+def _ask_which_price(price: Column, rivals: Sequence[Column]) -> Question:
+    titles = " or ".join(f"“{column.title}”" for column in (price, *rivals[:MAX_LISTED]))
+    text = f"Which column is the price that customers pay: {titles}?"
+    return Question(price.place, text, is_about_reading=True, rivals=tuple(column.place for column in rivals))
 
 
 def ask_about_lower_prices(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
@@ -88,7 +98,7 @@ def ask_about_unit(cases: CaseRows, price: Column, *, rows: int, is_put_off: boo
     if cases.is_documented or cases.are_few(rows):
         return
     text = f"{write_unit_question(cases, price)} Without an answer, rows with a case get no offer."
-    yield Question(cases.column.place, text, is_about_reading=True, is_put_off=is_put_off)
+    yield Question(cases.column.place, text, is_about_reading=True, is_about_unit=True, is_put_off=is_put_off)
 
 
 def write_unit_question(cases: CaseRows, price: Column) -> str:

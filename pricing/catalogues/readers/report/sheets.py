@@ -27,6 +27,7 @@ class ColumnReport:
     is_clear: bool = True  # we have no question about it, and it is read as we would in a first file
     has_amounts: bool = False  # it is unused, but its cells could be prices
     proposal: str = ""  # the ColumnKind that a question proposes instead of `used_as`
+    question: str = ""  # the first one that its kind answers
 
 
 @dataclass
@@ -45,6 +46,8 @@ class SheetReport:
     `waits`: the file is not imported until the `questions` are answered. `cases` counts the rows that name a case,
     as far as case_examples.py does, if a person has said that their prices are for the whole case.
     `unit_question` is set if any row waits for that answer, even if they are too few for one of the `questions`.
+    `unit_answer` is the answer in force. `title_unit` is what the lines above the table say of the prices.
+    `is_in_question`: the answer to one of the `questions` is whether to import the sheet at all.
     """
 
     name: str
@@ -62,6 +65,9 @@ class SheetReport:
     cases: int = 0
     examples: list[PickedRow] = field(default_factory=list)
     unit_question: UnitQuestion | None = None
+    unit_answer: str = ""
+    title_unit: str = ""
+    is_in_question: bool = False
 
     def ask(self, question: Question, *, waits: bool = True) -> None:
         """Adds a question. A column gets only its first, and those about other readings."""
@@ -69,10 +75,15 @@ class SheetReport:
         self.waits |= waits
         if place is None or self.columns[place].is_clear or question.is_about_reading:
             self.questions.append(question.text)
-        if place is not None:
-            self.columns[place].proposal = question.proposal or self.columns[place].proposal
-            for doubted in (place, *question.rivals):
-                self.columns[doubted].is_clear = False
+        if place is None:
+            self.is_in_question = True
+            return
+        self.columns[place].proposal = question.proposal or self.columns[place].proposal
+        for doubted in (place, *question.rivals):
+            column = self.columns[doubted]
+            column.is_clear = False
+            if not (column.question or question.is_about_unit):
+                column.question = question.text
 
 
 def describe_sheet(sheet: Sheet, layout: Layout, file_format: str) -> SheetReport:
@@ -93,7 +104,8 @@ def describe_sheet(sheet: Sheet, layout: Layout, file_format: str) -> SheetRepor
         context.colour,
     )
     titles = [title[:MAX_TEXT_LENGTH] for title in sheet.titles]
-    return SheetReport(sheet.name, str(file_format), sheet.header_line, columns, titles, list(filter(None, applied)))
+    stated = list(filter(None, applied))
+    return SheetReport(sheet.name, str(file_format), sheet.header_line, columns, titles, stated, title_unit=context.per)
 
 
 def _are_amounts(cells: Sequence[str]) -> bool:

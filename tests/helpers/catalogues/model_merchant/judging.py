@@ -3,14 +3,13 @@
 from dataclasses import dataclass, field, replace
 from random import Random
 
-from pricing.catalogues.readers.columns.saved_choices import UNANSWERED
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import interpret
 from pricing.money.number_format import NumberColumn
 from pricing.names.listed import ListedPrice
 from pricing.names.matching import describe_listing
-from tests.helpers.catalogues.model_merchant.layouts import PLAIN, ListLayout, choose_layout
+from tests.helpers.catalogues.model_merchant.layouts import PLAIN, ListLayout, Prices, choose_layout
 from tests.helpers.catalogues.model_merchant.writing import WrittenList, WrittenRow, write_list
 from tests.helpers.catalogues.reading import NOW, Taken, take
 
@@ -52,7 +51,9 @@ def judge(seed: int) -> Verdict:
         _judge_rows(unanswered, taken, verdict)
         _judge_rows(unanswered, _save_unchanged(written, taken), verdict)
     if taken.questions or layout.prices in PLAIN:
-        taken = take(written.data, chosen_columns={taken.sheets[0].name: written.answers}, **SETTINGS)
+        name, unit = taken.sheets[0].name, "bottle" if layout.prices is Prices.PLAIN_FOR_BOTTLE else "case"
+        answers = {"chosen_columns": {name: written.answers}, "sheet_answers": {name: {"unit": unit}}}
+        taken = take(written.data, **answers, **SETTINGS)
 
     if taken.fault or taken.questions:
         verdict.held.append(f"The file is refused: {taken.fault or taken.questions}")
@@ -64,11 +65,10 @@ def judge(seed: int) -> Verdict:
 def _save_unchanged(written: WrittenList, taken: Taken) -> Taken:
     """Reads the list again after an operator has saved the columns as we propose them, without an answer."""
     [sheet] = taken.sheets
-    kinds = {}
-    for column in sheet.columns:
-        prefix = UNANSWERED if column.used_as == "price" else ""
-        kinds[prefix + column.name.casefold()] = column.used_as
-    return take(written.data, chosen_columns={sheet.name: kinds}, **SETTINGS)
+    kinds = {column.name.casefold(): column.used_as for column in sheet.columns}
+    unanswered = {key: kinds.pop(key) for key in list(kinds) if kinds[key] == "price"}
+    answers = {sheet.name: {"unanswered": unanswered}}
+    return take(written.data, chosen_columns={sheet.name: kinds}, sheet_answers=answers, **SETTINGS)
 
 
 def _let_cases_wait(written: WrittenList) -> WrittenList:

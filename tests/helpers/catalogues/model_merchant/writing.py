@@ -7,7 +7,6 @@ from decimal import Decimal
 from random import Random
 from typing import NamedTuple
 
-from pricing.catalogues.readers.columns.saved_choices import ONE_BOTTLE
 from tests.helpers.catalogues.model_merchant import wines
 from tests.helpers.catalogues.model_merchant.layouts import (
     FOR_CASE,
@@ -277,8 +276,7 @@ def _list_answers(layout: ListLayout) -> dict[str, str]:
         "count": "pack",
         "pack": "pack",
     }
-    answers = {_word(column, layout).casefold(): kind for column, kind in kinds.items()}
-    return answers | {ONE_BOTTLE: ""} if layout.prices is Prices.PLAIN_FOR_BOTTLE else answers
+    return {_word(column, layout).casefold(): kind for column, kind in kinds.items()}
 
 
 def _write_header(column: str, layout: ListLayout) -> str:

@@ -169,13 +169,14 @@ def test_a_longer_list_of_rows_that_wait_has_no_more_names_read(monkeypatch, row
     assert count_readings(60) == count_readings(120) > 0
 
 
-UNANSWERED = {"": {"UNANSWERED price": "price"}}
+NO_ANSWER = {"unanswered": {"price": "price"}}
+UNANSWERED = {"chosen_columns": {"": {}}, "sheet_answers": {"": NO_ANSWER}}
 ONE_BOTTLE = choose(price="bottle_price")
 BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;;168"
 
 
 @cases(
-    case("no answer", BELOW_CASES, "waits: bottle or case", "168 for 12 x 750 ml", ASKS, chosen_columns=UNANSWERED),
+    case("no answer", BELOW_CASES, "waits: bottle or case", "168 for 12 x 750 ml", ASKS, **UNANSWERED),
     case("the case", BELOW_CASES, "60 for 12 x 750 ml", "168 for 12 x 750 ml", chosen_columns=choose(price="price")),
     case("a bottle", BELOW_CASES, "waits: heading", "waits: heading", chosen_columns=ONE_BOTTLE),
     case(
@@ -188,13 +189,14 @@ BELOW_CASES = "Wine;Pack;Price | Cases of 12;; | Barolo 2019;12;60 | Rioja 2019;
         "a bottle, as the title says too",
         f"All prices per bottle;; | {BELOW_CASES}",
         *("waits: heading", "waits: heading"),
-        chosen_columns={"": {"price": "bottle_price", "ONE BOTTLE": ""}},
+        chosen_columns=ONE_BOTTLE,
     ),
     case(
         "the case, in spite of the title",
         f"All prices per bottle;; | {BELOW_CASES}",
         *("60 for 12 x 750 ml", "168 for 12 x 750 ml"),
         chosen_columns=choose(price="bottle_price"),
+        sheet_answers={"": {"unit": "case"}},
     ),
     case(
         "a bottle, and only a sale price",
@@ -243,19 +245,22 @@ def test_a_heading_of_cases_does_not_divide_a_price_that_stands_beside_the_cases
         "the last sheet's kind counts, though another has no answer",
         "Wine;Size;Price | Barolo 2019;6 x 75cl;66",
         "66 for 750 ml",
-        chosen_columns={"Reds": {"UNANSWERED price": "price"}, "January": {"price": "bottle_price"}},
+        chosen_columns={"Reds": {}, "January": {"price": "bottle_price"}},
+        sheet_answers={"Reds": NO_ANSWER},
     ),
     case(
         "a price stays ignored",
         "Wine;Price;Private | Barolo 2019;9;15",
         "15 for 750 ml",
-        chosen_columns={"Reds": {"UNANSWERED price": "price"}, "January": {"price": "", "UNANSWERED private": "price"}},
+        chosen_columns={"Reds": {}, "January": {"price": ""}},
+        sheet_answers={"Reds": NO_ANSWER, "January": {"unanswered": {"private": "price"}}},
     ),
     case(
         "only an absent sheet has the column",
         "Wine;Pack;Private | Barolo 2019;6;60",
         *("waits: bottle or case", ASKS),
-        chosen_columns={"January": {"UNANSWERED private": "price", "ABSENT SHEET": ""}},
+        chosen_columns={"January": {}},
+        sheet_answers={"January": {"unanswered": {"private": "price"}, "is_absent": True}},
     ),
 )
 def test_a_renamed_sheet_takes_the_choices_of_the_others(data, settings, expected):
@@ -264,13 +269,16 @@ def test_a_renamed_sheet_takes_the_choices_of_the_others(data, settings, expecte
 
 def test_a_price_that_was_chosen_without_an_answer_still_helps_to_find_the_header():
     data = b"Weinhaus Essai;Hauptstr. 1\nTropfen;Taler\nBarolo 2019;60\nRioja 2019;14\n"
-    chosen = {"": {"tropfen": "title", "UNANSWERED taler": "price"}}
-    assert read_offers(data, chosen_columns=chosen) == ["60 for 750 ml", "14 for 750 ml"]
+    answers = {"": {"unanswered": {"taler": "price"}}}
+    assert read_offers(data, chosen_columns=choose(tropfen="title"), sheet_answers=answers) == [
+        "60 for 750 ml",
+        "14 for 750 ml",
+    ]
 
 
 @cases(
     case("nobody has seen the list", "Wine;Pack;Price | Barolo 2019;6;60", True),
-    case("saved without an answer", "Wine;Pack;Price | Barolo 2019;6;60", False, chosen_columns=UNANSWERED),
+    case("saved without an answer", "Wine;Pack;Price | Barolo 2019;6;60", False, **UNANSWERED),
 )
 def test_the_question_stops_a_new_list_until_its_columns_are_saved(data, settings, expected):
     [sheet] = read(data, **settings).sheets

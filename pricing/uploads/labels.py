@@ -1,0 +1,46 @@
+"""Has the texts of the pages for uploading a price list."""
+
+from pricing.labels import BOTTLE_OR_WHOLE_CASE
+
+FILE_HELP = "A workbook (.xlsx, .xls or .ods) or a CSV file, as the merchant has sent it."
+NAME_HELP = "People see this name beside its prices."
+CHOOSE_FILE = "Choose the file with the price list."
+EMPTY_FILE = "This file is empty. Choose another one."
+ENTER_NAME = "Enter the merchant’s name."
+IS_FOLLOWED = "You follow {shop}, so its prices come from its site. Remove that shop first, or enter another name."
+MAY_NOT_ADD_MERCHANT = "There is no merchant with this name, and you may not add one."
+
+CHOOSE = "Choose…"
+CHOOSE_KIND = "Choose what this column is, or “Not used”."
+CHOOSE_ANSWER = "Choose an answer."
+SHEET_ANSWERS = {"yes": "Import these rows as they are", "no": "Leave them out"}
+WHICH_CURRENCY = "Which currency are the prices in?"
+IS_TAX_INCLUDED = "Do the prices include VAT or sales tax?"
+TAX_ANSWERS = {"included": "Yes, they include it", "excluded": "No, it is added"}
+WHICH_DECIMAL_SIGN = "How are the prices written?"
+DECIMAL_SIGN_HELP = "The file has {cells}."
+WHOLE_OR_PART = "What is this file?"
+ANSWERS_MISSING = "Nothing was published. Please answer the questions below."
+NO_SHEET = "Nothing was published. Choose at least one sheet to import."
+
+CHECK_OFFERS = "Nothing has changed yet. Check the preview with your answers, and then publish."
+PUBLISHING = "We are publishing “{name}”."
+UNCHANGED = "This list is already published with these answers."
+DISCARDED = "The preview was discarded. Nothing has changed."
+PREVIEW_GONE = "That preview was discarded, or replaced by another upload."
+NEWER_LIST = "A newer list of {shop} has arrived meanwhile, so this one was not published."
+CONTENT_GONE = "We no longer have the last file of {shop}. Upload it again to change your answers."
+IS_PART_SAVED = "The offers that the file lacks are back online."
+IS_WHOLE_SAVED = "The offers that the file lacks stay offline."
+
+HEADINGS = {"cheaper": "Cheaper", "dearer": "Dearer", "new": "New", "gone": "Gone"}
+UNREADABLE_ROW = "We cannot read the row."
+PRICE_HELD = "The price looks wrong, so it waits for your review."
+NOT_LISTED = "This is not a wine that we list."
+NOT_ON_SALE = "It is sold out, or has no price."
+NOT_MATCHED = "We are not sure which wine this is."
+
+
+def reword(reason: str) -> str:
+    """Returns why a row has no offer, without the way to the admin that a merchant's report needs."""
+    return reason.replace(BOTTLE_OR_WHOLE_CASE, "The price may be for one bottle or for the case.")

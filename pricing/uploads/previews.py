@@ -1,0 +1,180 @@
+"""Reads a draft with its operator's answers, and stores what it would publish. It changes no offer and no setting."""
+
+from __future__ import annotations
+
+import marshal
+import time
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from copy import copy
+from dataclasses import asdict, dataclass, field
+from datetime import timedelta
+from tempfile import SpooledTemporaryFile
+from typing import Any
+
+from django.conf import settings
+
+from jobs.tasks import task_options
+from jobs.tasks.api import task
+from pricing.catalogues import example_offers, files, row_source
+from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row
+from pricing.catalogues.row_source import CatalogueReader
+from pricing.models import CatalogueFile, CatalogueSettings, Listing
+from pricing.names.listed import ListedPrice
+from pricing.uploads import labels
+
+SECONDS_IN_REQUEST = 3  # a worker reads a file that takes longer
+BYTES_IN_REQUEST = 1 << 20
+TIME_LIMIT = timedelta(hours=1)  # for CATALOGUE_MAX_ROWS on a slow host
+ROWS_AT_ONCE = 1_000
+MAX_REASONS = 20  # why rows have no offer; further ones are only counted
+Progress = Callable[[int], None]  # takes the number of rows so far
+
+
+@dataclass
+class DraftResult:
+    """What a draft would publish. `without_offer` has a count and an example for each reason.
+
+    `needs_…`: the file does not say it. `listed` counts the rows of the merchant's last list, `kept` those still there.
+    """
+
+    error: str = ""
+    unclear_prices: list[str] = field(default_factory=list)  # their decimal sign is in doubt
+    rows: int = 0
+    offers: int = 0
+    without_offer: list[dict[str, Any]] = field(default_factory=list)
+    needs_currency: bool = False
+    needs_tax: bool = False
+    listed: int = 0
+    kept: int = 0
+
+
+class _TooLongError(Exception):
+    pass
+
+
+def load_result(draft: CatalogueFile) -> DraftResult | None:
+    """Returns None while the draft is being read."""
+    assert draft.preview is not None
+    stored = draft.preview.get("result")
+    return DraftResult(**stored) if stored else None
+
+
+def answered_settings(draft: CatalogueFile) -> CatalogueSettings:
+    """Returns the merchant's settings as they will be once the draft is published. They are not saved."""
+    stored = row_source.load_settings(draft.merchant)
+    if draft.is_draft:
+        assert draft.preview is not None
+        for name, value in draft.preview["answers"].items():
+            setattr(stored, name, value)
+    return stored
+
+
+def read_soon(draft: CatalogueFile) -> None:
+    """Reads a short draft now, and leaves a long one to a worker."""
+    deadline = time.monotonic() + SECONDS_IN_REQUEST
+
+    def check_time(_: int) -> None:
+        if time.monotonic() > deadline:
+            raise _TooLongError
+
+    if draft.bytes <= BYTES_IN_REQUEST:
+        with suppress(_TooLongError):
+            _read(draft, check_time)
+            return
+    read_draft.enqueue(draft.pk)
+
+
+@task
+@task_options(time_limit=TIME_LIMIT)
+def read_draft(file_id: int) -> None:
+    """Does nothing if the draft was discarded or read meanwhile."""
+    drafts = CatalogueFile.objects.filter(files.IS_DRAFT, pk=file_id)
+    draft = drafts.select_related("merchant").first()
+    if draft is None or load_result(draft):
+        return
+
+    def show_progress(rows: int) -> None:
+        drafts.update(seen=rows)
+
+    _read(draft, show_progress)
+
+
+def _read(draft: CatalogueFile, progress: Progress) -> None:
+    assert draft.preview is not None
+    trial = copy(draft)
+    sheets = []
+    try:
+        trial.settings = row_source.snapshot_settings(answered_settings(draft), charset=draft.charset)
+        reader = CatalogueReader(trial, is_preview=True)
+        try:
+            result = _count_offers(trial, reader, progress)
+        finally:
+            sheets = reader.sheets()
+    except row_source.DecimalSignError as error:
+        result = DraftResult(unclear_prices=error.cells)
+    except row_source.FileRefusedError as refusal:
+        result = DraftResult(error=str(refusal))
+
+    with_same_answers = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
+    draft.sheets, draft.preview = sheets, {**draft.preview, "result": asdict(result)}
+    with_same_answers.update(sheets=draft.sheets, preview=draft.preview, seen=0)
+
+
+def _count_offers(trial: CatalogueFile, reader: CatalogueReader, progress: Progress) -> DraftResult:
+    """Raises FileRefusedError."""
+    result = DraftResult()
+    reasons: dict[str, dict[str, Any]] = {}
+    titles = set()
+    interpreter = None
+    for row in _read_to_the_end(reader, progress):
+        interpreter = interpreter or reader.finish()
+        read = interpreter.read(row, trial.as_of)
+        if isinstance(read, RejectedRow):
+            reason = read.reason
+        else:
+            titles.add(read.listed.title.casefold())
+            reason = labels.reword(example_offers.find_obstacle(read))
+            _note_needs(result, row, read)
+        if not reason:
+            result.offers += 1
+        elif reason in reasons:
+            reasons[reason]["rows"] += 1
+        elif len(reasons) < MAX_REASONS:
+            reasons[reason] = {"reason": reason, "rows": 1, "example": name_row(row)}
+
+    result.rows = reader.rows + reader.unread
+    result.without_offer = sorted(reasons.values(), key=lambda each: -each["rows"])
+    if others := result.rows - result.offers - sum(each["rows"] for each in result.without_offer):
+        result.without_offer.append({"reason": labels.UNREADABLE_ROW, "rows": others, "example": ""})
+    if reader.last_file and reader.last_file.sha256 != trial.sha256:
+        last_titles = Listing.objects.filter(merchant=trial.merchant_id, in_file=True).values_list("title", flat=True)
+        for title in last_titles.order_by().iterator():
+            result.listed += 1
+            result.kept += title.casefold() in titles
+    return result
+
+
+def _read_to_the_end(reader: CatalogueReader, progress: Progress) -> Iterator[RawRow]:
+    """Yields the rows only after the last was read, since all prices together show how they are written."""
+    with SpooledTemporaryFile(settings.CATALOGUE_PIECE_BYTES) as spool:
+        sizes = []
+        for batch in reader.batches(ROWS_AT_ONCE, keep_alive=lambda: progress(0)):
+            sizes.append(spool.write(marshal.dumps([tuple(row) for number, row in batch if number])))
+        reader.finish()
+        spool.seek(0)
+        for number, size in enumerate(sizes):
+            progress(number * ROWS_AT_ONCE)
+            yield from map(RawRow._make, marshal.loads(spool.read(size)))  # noqa: S302  (we wrote it)
+
+
+def _note_needs(result: DraftResult, row: RawRow, read: ListedPrice) -> None:
+    if read.price is None:
+        return
+    result.needs_tax |= not (read.listed.tax or read.listed.basis)
+    if not result.needs_currency:
+        try:
+            read_currency(row.price, row_currency=row.currency, default="")
+        except InvalidCurrencyError:
+            result.needs_currency = True

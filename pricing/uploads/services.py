@@ -1,0 +1,124 @@
+"""Stores an uploaded price list as a draft, keeps the operator's answers with it, and publishes or discards it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import Any
+
+from django.db import transaction
+
+from pricing.catalogues import column_choices, files, missing_rows
+from pricing.following.sources import services as source_services
+from pricing.models import CatalogueFile, CatalogueSettings, Merchant
+from pricing.uploads import labels, previews
+
+Answers = Mapping[str, Any]  # values for fields of CatalogueSettings
+Asked = Mapping[str, Mapping[str, str]]  # the questions about columns, by sheet and place
+
+
+class DraftError(Exception):
+    """The draft cannot be made or published. The message says why."""
+
+
+def upload(
+    *, merchant: Merchant | None, merchant_name: str, name: str, data: Iterable[bytes], by: str, now: datetime
+) -> CatalogueFile:
+    """Stores a file as the merchant's only draft. Without a `merchant`, it adds one. Raises DraftError.
+
+    A file that is short and unreadable leaves nothing behind.
+    """
+    is_new = merchant is None
+    merchant = merchant or source_services.create_merchant(website="", name=merchant_name, currency="")
+    try:
+        draft = files.receive(merchant=merchant, name=name, data=data, as_of=now, send=False, by=by, now=now)
+    except files.FileTooLargeError as error:
+        if is_new:
+            source_services.delete_unused_merchant(merchant)
+        raise DraftError(str(error)) from None
+
+    earlier = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=merchant, pk__lt=draft.pk)
+    is_new |= earlier.filter(preview__adds_merchant=True).exists()
+    _begin(draft, {}, {}, adds_merchant=is_new)
+    if problem := find_problem(draft):
+        discard(draft)
+        raise DraftError(problem)
+    earlier.delete()
+    return draft
+
+
+def find_problem(draft: CatalogueFile) -> str:
+    """Returns why no answer can make a price list of the draft, or ""."""
+    result = previews.load_result(draft)
+    if result is None:
+        return ""
+    sheets = draft.sheets or []
+    is_table = any(sum(bool(column["examples"]) for column in sheet["columns"]) > 1 for sheet in sheets)
+    only_needs_columns = is_table and all(sheet["skipped"] for sheet in sheets)
+    return "" if only_needs_columns else result.error
+
+
+def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> CatalogueFile:
+    """Returns a draft of the merchant's newest list, with which its answers can be changed. Raises DraftError."""
+    current = column_choices.find_current(file)
+    asked = (current.preview or {}).get("asked", {})
+    current.settings = None
+    with transaction.atomic():
+        draft = files.copy(current, as_of=column_choices.time_of_correction(current), now=now, keeps_content=True)
+        if draft is None:
+            raise DraftError(labels.CONTENT_GONE.format(shop=file.merchant.name))
+        of_same_list = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=file.merchant_id, sha256=draft.sha256)
+        of_same_list.delete()
+    _begin(draft, answers, asked, adds_merchant=False)
+    return draft
+
+
+def answer(draft: CatalogueFile, answers: Answers, asked: Asked) -> None:
+    """Reads the draft again with other answers."""
+    assert draft.preview is not None
+    _begin(draft, {**draft.preview["answers"], **answers}, asked, adds_merchant=draft.preview["adds_merchant"])
+
+
+def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool) -> None:
+    draft.preview = {"answers": dict(answers), "asked": dict(asked), "adds_merchant": adds_merchant}
+    if CatalogueFile.objects.filter(pk=draft.pk, queued=False).update(preview=draft.preview):
+        previews.read_soon(draft)
+
+
+def publish(draft: CatalogueFile, *, now: datetime) -> bool:
+    """Saves the answers for all the merchant's files, and has the draft imported. Raises DraftError.
+
+    Returns False if somebody else has changed, published or discarded it meanwhile.
+    """
+    assert draft.preview is not None
+    with transaction.atomic():
+        stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant=draft.merchant)
+        later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
+        if later.exclude(status=CatalogueFile.Status.REFUSED).exists():
+            raise DraftError(labels.NEWER_LIST.format(shop=draft.merchant.name))
+        unchanged = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
+        if not unchanged.update(received_at=now):  # the monitor counts a file's wait from then
+            return False
+        for name, value in draft.preview["answers"].items():
+            setattr(stored, name, value)
+        stored.save(update_fields=list(draft.preview["answers"]))
+        files.queue_import(draft)
+    return True
+
+
+def discard(draft: CatalogueFile) -> None:
+    """Deletes a draft, with the merchant that was added for it."""
+    assert draft.preview is not None
+    with transaction.atomic():
+        locked = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk).select_for_update().first()
+        if locked is None:
+            return
+        locked.delete()
+        if draft.preview["adds_merchant"]:
+            source_services.delete_unused_merchant(draft.merchant)
+
+
+def answer_short_files(merchant: Merchant, short_files: str, *, now: datetime) -> None:
+    """Saves whether the merchant's much shorter files are parts. If so, the offers that they lacked return."""
+    CatalogueSettings.objects.filter(merchant=merchant).update(short_files=short_files)
+    missing_rows.restore(merchant, now=now)

@@ -1,0 +1,126 @@
+"""An answer can be changed at any time and on any page, and the offers then follow it."""
+
+from datetime import timedelta
+
+import pytest
+from django.db.models import F
+from django.utils import timezone
+
+from jobs.testing import run_job, run_pending
+from pricing import labels as pricing_labels
+from pricing.catalogues import importer
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, HeldPrice, Merchant, PriceHistory
+from pricing.uploads import labels
+from tests.helpers.catalogues.columns import open_choice
+from tests.helpers.catalogues.importing import csv, taken
+from tests.helpers.catalogues.uploading import (
+    IN_EUROS_WITH_TAX,
+    import_queued,
+    offers,
+    press,
+    publish,
+    reload,
+    sign_in,
+    upload,
+)
+from tests.helpers.pages.forms import find_form
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
+CASE_OF_SIX = csv("Clos Neuf Rouge 2016,6,120.00", head="Wine,Pack,Price")
+BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
+
+
+@pytest.fixture
+def operator(client):
+    return sign_in(client, "view_cataloguefile")
+
+
+@pytest.fixture
+def shop():
+    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", tax="included", default_size_ml=750)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "offer"),
+    [
+        (CASE, BOTTLE, "120.00 EUR included"),
+        (BOTTLE, CASE, "20.00 EUR included"),
+        (BOTTLE, {"currency": "SEK"}, "120.00 SEK included"),
+        (BOTTLE, {"tax": "excluded"}, "120.00 EUR excluded"),
+    ],
+)
+def test_after_back_another_answer_corrects_the_offers(operator, first, second, offer):
+    preview = upload(operator, CASE_OF_SIX)
+    publish(preview, **IN_EUROS_WITH_TAX, **first)
+    run_pending()
+
+    after_back = reload(preview)
+    assert find_form(after_back, "Show offers").values["sheet0-unit"] == [first["sheet0-unit"]]
+    publish(after_back, **second)
+    assert (offers(), HeldPrice.objects.count()) == ([offer], 0)
+    run_pending()
+    assert len(set(PriceHistory.objects.values_list("price_usd"))) == 1
+
+
+def test_the_same_answers_after_back_import_nothing(operator):
+    preview = upload(operator, CASE_OF_SIX)
+    publish(preview, **IN_EUROS_WITH_TAX, **CASE)
+    assert labels.UNCHANGED in press(reload(preview), "Show offers").text
+    assert CatalogueFile.objects.count() == 1
+
+
+def test_an_answer_on_an_earlier_lists_page_corrects_the_newest_list(operator):
+    preview = press(upload(operator, CASE_OF_SIX), "Show offers", **IN_EUROS_WITH_TAX, **CASE)
+    publish(preview)
+    publish(upload(operator, CASE_OF_SIX.replace(b"120", b"126")))
+    publish(preview, **BOTTLE)
+    assert offers() == ["126.00 EUR included"]
+
+
+def test_the_last_list_is_kept_so_that_its_answers_can_be_changed_months_later(operator):
+    publish(upload(operator, CASE_OF_SIX), **IN_EUROS_WITH_TAX, **CASE)
+    page = publish(upload(operator, CASE_OF_SIX.replace(b"120", b"126")))
+    upload(operator, CASE_OF_SIX)
+    CatalogueFile.objects.update(received_at=F("received_at") - timedelta(days=60))
+    run_job("catalogue-files")
+    assert (CatalogueFile.objects.count(), CataloguePiece.objects.count()) == (2, 1)
+
+    publish(press(page, "Change answers"), **BOTTLE)
+    assert offers() == ["126.00 EUR included"]
+
+
+def test_a_preview_is_not_published_after_a_newer_list(operator, shop):
+    preview = press(upload(operator, CASE_OF_SIX), "Show offers", **CASE)
+    newer = taken(shop, csv("Clos Neuf Rouge 2016,25.00", head="Wine,Price"))
+    CatalogueFile.objects.filter(pk=newer.pk).update(as_of=timezone.now())
+    assert "A newer list" in press(preview, "Publish prices").text
+    assert CatalogueSettings.objects.get().chosen_columns == {}
+
+
+@pytest.mark.parametrize(
+    "progress",
+    [
+        lambda file: None,
+        lambda file: importer.run(file_id=file.pk, now=timezone.now(), seconds=0),
+        lambda file: import_queued(),
+    ],
+    ids=["waiting", "running", "imported"],
+)
+@pytest.mark.parametrize(("first", "second", "price"), [(CASE, BOTTLE, "120.00"), (BOTTLE, CASE, "20.00")])
+def test_in_the_admin_a_second_answer_from_the_first_page_counts(operator, shop, progress, first, second, price):
+    address, guess = open_choice(operator, taken(shop, CASE_OF_SIX))
+    operator.post(address, guess | first)
+    progress(CatalogueFile.objects.latest("pk"))
+    assert "is being imported with them" in operator.post(address, guess | second, follow=True).text
+    import_queued()
+    assert offers() == [f"{price} USD included"]
+
+
+def test_in_the_admin_saving_without_an_answer_after_back_claims_nothing_false(operator, shop):
+    address, guess = open_choice(operator, taken(shop, CASE_OF_SIX))
+    operator.post(address, guess | CASE)
+    import_queued()
+    assert find_form(operator.get(address, follow=True), "Save columns").values["sheet0-unit"] == ["case"]
+    assert pricing_labels.UNIT_NOT_CHOSEN not in operator.post(address, guess, follow=True).text
+    import_queued()
+    assert offers() == ["20.00 USD included"]
