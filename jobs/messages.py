@@ -6,7 +6,8 @@ import json
 import re
 import secrets
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -35,6 +36,8 @@ NO_TRACE: Mapping[str, str] = MappingProxyType({})
 NOT_INHERITED = frozenset({"only_for", "readapted_from", "caused_by"})
 TASK_TYPE_PREFIXES = ("run-tasks-", "run-atomic-tasks-")  # jobs/tasks/messages.py writes these messages
 _BODY_DECODER = json.JSONDecoder(parse_float=Decimal)  # `json.loads` would create one for each message
+MAX_SHOWN_DEPTH = 100  # of a body on a page: masking and indenting it take several frames of the stack for each level
+UNREADABLE = "the body is nested too deeply, or has a number with too many digits"
 
 
 def new_event_id() -> str:
@@ -63,6 +66,32 @@ def task_name(message_type: str, body: Any) -> str:
     return ""
 
 
+def parse_body(text: str, decode: Callable[[str], Any] = _BODY_DECODER.decode) -> Any:
+    """Parses a stored body. Raises PermanentError for JSON that Postgres accepts and Python does not."""
+    try:
+        return decode(text)
+    except (RecursionError, ValueError):
+        raise PermanentError(UNREADABLE) from None
+
+
+def read_for_display(text: str, decode: Callable[[str], Any] = _BODY_DECODER.decode) -> Any:
+    """Parses a stored body for a page or a command. Returns a note in place of one that they could not handle."""
+    with suppress(PermanentError):
+        body = parse_body(text, decode)
+        may_be_deep = text.count("[") + text.count("{") > MAX_SHOWN_DEPTH  # counting is quicker than walking
+        if not (may_be_deep and is_deeper_than(body, MAX_SHOWN_DEPTH)):
+            return body
+    return {"not_shown": UNREADABLE}
+
+
+def is_deeper_than(value: Any, levels: int) -> bool:
+    """Returns whether lists and objects are nested in more than so many levels. `[[1]]` has two."""
+    if isinstance(value, str | bytes) or not isinstance(value, Mapping | Sequence):
+        return False
+    inner_values = value.values() if isinstance(value, Mapping) else value
+    return levels == 0 or any(is_deeper_than(inner, levels - 1) for inner in inner_values)
+
+
 @dataclass(frozen=True, slots=True)
 class NewMessage:
     """A message to publish. `key` names the entity whose order is kept. Decimals in `body` keep their digits."""
@@ -72,6 +101,10 @@ class NewMessage:
     body: Mapping[str, Any]
     event_id: str = field(default_factory=new_event_id)
     attributes: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def task(self) -> str:
+        return task_name(self.type, self.body)
 
     def as_row(self, trace: Mapping[str, str] = NO_TRACE) -> dict[str, Any]:
         """Returns the row to store. `trace` is used unless the message has a trace context."""
@@ -106,8 +139,16 @@ class Message(_Fields):
 
     @cached_property
     def body(self) -> dict[str, Any]:
-        parsed: dict[str, Any] = _BODY_DECODER.decode(self.body_text)
+        parsed: dict[str, Any] = parse_body(self.body_text)
         return parsed
+
+    @cached_property
+    def task(self) -> str:
+        """Returns the path of the task that it calls. Returns "" for any other message, and for an unreadable body."""
+        try:
+            return task_name(self.type, parse_body(self.body_text)) if is_task(self.type) else ""
+        except PermanentError:
+            return ""
 
     def number(self, name: str) -> int:
         """Returns a whole number from the body. Raises PermanentError if it is missing."""

@@ -9,13 +9,12 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Sequence
-from decimal import Decimal
 
 from jobs.conf import settings
 from jobs.event_history.timeline import QueuedDelivery
 from jobs.hooks import FoundEvent, LoggedEvent
 from jobs.lib.database import fetch_all
-from jobs.messages import dumps
+from jobs.messages import dumps, read_for_display
 from jobs.queue import routing
 from jobs.queue.markers import IN_FLIGHT
 
@@ -52,7 +51,7 @@ def _load_messages(condition: str, value: str, *, limit: int) -> list[LoggedEven
     )
     messages = []
     for row in sorted(rows, key=lambda row: row.message_id):
-        body = json.loads(row.body, parse_float=Decimal)
+        body = read_for_display(row.body)
         parsed = {"body": body if isinstance(body, dict) else {}, "attributes": json.loads(row.attributes)}
         messages.append(LoggedEvent(**{**row._asdict(), **parsed}))
     return messages

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from jobs.messages import Message, is_task, task_name
+from jobs.messages import Message, is_task
 from jobs.queue import Partition
 
 # Of one batch at most this many latencies are measured, evenly spread, and each counts for its neighbours: parsing a
@@ -162,7 +162,7 @@ def _count_tasks(messages: Sequence[Message]) -> Counter[str]:
     """Counts the messages of one subscription by the name of their task. A subscription has only tasks, or none."""
     if not messages or not is_task(messages[0].type):
         return Counter()
-    return Counter(task_name(message.type, message.body)[:200] for message in messages)
+    return Counter(message.task[:200] for message in messages)
 
 
 worker_counters = WorkerCounters()

@@ -19,13 +19,15 @@ from jobs.processes import own_files, sigterm
 from jobs.processes.subprocesses import Subprocess
 from jobs.scheduler import store
 from jobs.scheduler.job import Job, Run, load_schedule
-from jobs.scheduler.runner import execute_run, record_crash
+from jobs.scheduler.runner import execute_run, may_wait_for_disk, postpone, record_crash
 from jobs.slots import SlotOutcome
+from jobs.worker import full_disk
 from jobs.worker.retries import reason_of
 
 log = Logger(__name__)
 
 NO_CONNECTION = 75  # the exit code of a run that could not begin: EX_TEMPFAIL
+DISK_FULL = 74  # that of a run whose result the database had no room for: EX_IOERR
 
 
 @dataclass
@@ -72,8 +74,8 @@ class RunProcesses:
         for run in list(self._running):
             code = run.process.poll()
             if code is not None:
-                if code == NO_CONNECTION:
-                    _wait_for_connection(run.claimed)
+                if code == NO_CONNECTION or (code == DISK_FULL and may_wait_for_disk(run.claimed)):
+                    postpone(run.claimed)
                 elif code:
                     leftovers.end_sessions(run.session_tag)
                     record_crash(run.job, run.claimed, f"its process ended with code {code}")
@@ -107,12 +109,6 @@ class RunProcesses:
         self.check()
 
 
-def _wait_for_connection(claimed: store.ClaimedRun) -> None:
-    """Requeues the slot without using an attempt. If the database stays full, `job-overdue` opens."""
-    delay = settings.SCHEDULE_RETRY_BASE.total_seconds()
-    store.requeue(claimed, SlotOutcome.WAITING, delay=delay, uses_attempt=False)
-
-
 def _execute(claimed: store.ClaimedRun, session_tag: str) -> int:
     leftovers.tag_sessions(session_tag)
     try:
@@ -120,7 +116,13 @@ def _execute(claimed: store.ClaimedRun, session_tag: str) -> int:
     except OperationalError as error:
         log.warning("run.not_attempted", job=claimed.job, reason=reason_of(error))
         return NO_CONNECTION
-    return _run_if_ours(load_schedule()[claimed.job], claimed)
+    try:
+        return _run_if_ours(load_schedule()[claimed.job], claimed)
+    except OperationalError as error:
+        if not full_disk.has_caused(error):
+            raise
+        log.warning("run.result_not_saved", job=claimed.job, reason=reason_of(error))
+        return DISK_FULL
 
 
 def _run_if_ours(job: Job, claimed: store.ClaimedRun) -> int:

@@ -15,6 +15,7 @@ import structlog
 from django.db import connection, transaction
 
 from jobs.conf import settings
+from jobs.downtime.running_time import read_downtimes
 from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.lib import database, healthchecks_ping, sentry, tracing
 from jobs.lib.database import connection_is_lost
@@ -25,6 +26,7 @@ from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
 from jobs.slots import SlotOutcome
+from jobs.worker import full_disk
 from jobs.worker.handler_calls import HANDLER_ERRORS, call
 from jobs.worker.retries import FailureKind, classify, longest_backoff, reason_of
 
@@ -104,6 +106,9 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
     if not last and (isinstance(error, StoppedError) or sigterm.has_caused(error)):
         is_ours = store.requeue(run.claimed, SlotOutcome.WAITING, uses_attempt=False)
         return RunResult.STOPPED if is_ours else RunResult.LOST
+    if not last and full_disk.has_caused(error) and may_wait_for_disk(run.claimed):
+        log.warning("run.disk_full", job=run.job, reason=reason_of(error))
+        return RunResult.RETRY if postpone(run.claimed) else RunResult.LOST
     kind = FailureKind.TRANSIENT if isinstance(error, StoppedError | TimeLimitError) else classify(error)
     if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH}:
         sentry.report(error, run.job, {"attempt": run.attempt})
@@ -116,6 +121,18 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
     delay = random.uniform(0, longest_backoff(run.attempt, base=settings.SCHEDULE_RETRY_BASE.total_seconds()))  # noqa: S311
     is_ours = store.requeue(run.claimed, SlotOutcome.FAILED, error_class=error_class, reason=reason, delay=delay)
     return RunResult.RETRY if is_ours else RunResult.LOST
+
+
+def may_wait_for_disk(claimed: store.ClaimedRun) -> bool:
+    """Returns whether a full disk still costs this slot no attempt. The job itself may be what fills the disk."""
+    waited = read_downtimes().running_time(claimed.scheduled_for, database.now())
+    return bool(waited < settings.OUTAGE_RETRY_PERIOD)
+
+
+def postpone(claimed: store.ClaimedRun) -> bool:
+    """Requeues the slot without using an attempt, and returns whether it was ours. In time, `job-overdue` opens."""
+    delay = settings.SCHEDULE_RETRY_BASE.total_seconds()
+    return store.requeue(claimed, SlotOutcome.WAITING, delay=delay, uses_attempt=False)
 
 
 def _should_retry(job: Job, claimed: store.ClaimedRun) -> bool:

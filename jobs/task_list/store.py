@@ -16,7 +16,7 @@ from django.db import transaction
 from django.db.models import TextChoices
 
 from jobs.lib.database import execute, fetch_all, fetch_by_index, fetch_tuples
-from jobs.messages import TASK_TYPE_PREFIXES
+from jobs.messages import TASK_TYPE_PREFIXES, read_for_display
 from jobs.task_list.filters import NameAndQueue, TaskFilter
 from jobs.tasks.store import IS_REDRIVEN
 
@@ -222,7 +222,8 @@ def load_tasks(event_ids: Sequence[str]) -> list[ListedTask]:
     for row in rows:
         fields = row._asdict() | waits.get(row.event_id, {})
         del fields["key_hash"]
-        fields |= {name: json.loads(fields[name]) for name in ("body", "worker_ids", "errors")}
+        fields |= {name: json.loads(fields[name]) for name in ("worker_ids", "errors")}
+        fields["body"] = read_for_display(row.body, json.loads)
         fields["status"] = ListedStatus(row.status)
         tasks.append(ListedTask(**fields))
     return tasks

@@ -17,7 +17,7 @@ from django.utils.module_loading import import_string
 from jobs.conf import settings
 from jobs.lib import sentry
 from jobs.lib.database.waiting import running_time
-from jobs.messages import Message, task_name
+from jobs.messages import Message
 from jobs.tasks import event_loop
 from jobs.tasks.api import TaskContext, TaskResult, normalize_json, task_backends, task_finished
 from jobs.tasks.handlers import ReturnValueError, UnknownTaskError
@@ -96,7 +96,7 @@ async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: li
 
 def sentry_span(message: Message) -> AbstractContextManager[object]:
     """Wraps an attempt. Without Sentry, it does not even parse the message."""
-    return sentry.task_span(task_name(message.type, message.body)) if sentry.client() else nullcontext()
+    return sentry.task_span(message.task) if sentry.client() else nullcontext()
 
 
 def wait_for_sentry() -> None:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from django.utils.module_loading import import_string
 
-from jobs.messages import PRIORITY, NewMessage, new_event_id, replace_unstorable
+from jobs.messages import PRIORITY, NewMessage, dumps, is_deeper_than, new_event_id, parse_body, replace_unstorable
 from jobs.tasks import one_at_a_time
 from jobs.tasks.api import Task, normalize_json
 from jobs.tasks.atomicity import atomicity_of
@@ -19,6 +19,9 @@ from jobs.tasks.call_keys import find_secret_positions, key_of, shared_key
 from jobs.tasks.options import as_attributes, options_of
 from jobs.tasks.uniqueness import UNIQUE_KEY
 from jobs.worker.external.children.child import outside_limits
+
+MAX_ARGUMENT_DEPTH = 50  # far from Python's recursion limit, wherever a worker or a page reads them
+MAX_ARGUMENT_MEGABYTES = 10  # of all arguments together. A worker holds a batch of calls in memory
 
 
 class TaskCall(NamedTuple):
@@ -43,10 +46,14 @@ def write_call(call: TaskCall, queue: str) -> NewMessage:
         import_task(task.module_path)
     except ImportError as error:
         raise invalid_task(f"A worker could not find this task: {error}") from error
-    args, kwargs = normalize_json(call.args), normalize_json(call.kwargs)
-    if replace_unstorable([args, kwargs]) != [args, kwargs]:
-        raise ValueError("Postgres cannot store NUL or half a surrogate pair in the arguments of a task.")
-    body = {"task": task.module_path, "args": args, "kwargs": kwargs, "backend": task.backend, "queue": task.queue_name}
+    args, kwargs = _storable_arguments(call)
+    body: dict[str, Any] = {
+        "task": task.module_path,
+        "args": args,
+        "kwargs": kwargs,
+        "backend": task.backend,
+        "queue": task.queue_name,
+    }
     if task.run_after:
         body["run_after"] = task.run_after.isoformat()
     if task.priority:
@@ -62,6 +69,21 @@ def write_call(call: TaskCall, queue: str) -> NewMessage:
     return NewMessage(message_type(subscription), event_id if key is None else key, body, event_id, attributes)
 
 
+def _storable_arguments(call: TaskCall) -> tuple[list[Any], dict[str, Any]]:
+    """Returns the arguments as JSON values. Raises ValueError if they are beyond our limits or those of Postgres."""
+    if any(is_deeper_than(value, MAX_ARGUMENT_DEPTH) for value in (*call.args, *call.kwargs.values())):
+        raise ValueError(f"An argument of a task can be nested at most {MAX_ARGUMENT_DEPTH} levels deep.")
+    args, kwargs = normalize_json(call.args), normalize_json(call.kwargs)
+    if replace_unstorable([args, kwargs]) != [args, kwargs]:
+        raise ValueError("Postgres cannot store NUL or half a surrogate pair in the arguments of a task.")
+    if len(dumps([args, kwargs]).encode()) > MAX_ARGUMENT_MEGABYTES * 1_000_000:
+        raise ValueError(
+            f"The arguments of a task can have at most {MAX_ARGUMENT_MEGABYTES} MB as JSON. Store the data, and pass"
+            " its ID."
+        )
+    return args, kwargs
+
+
 def _message_key(task: Task[..., Any], args: list[Any], kwargs: dict[str, Any]) -> str | None:
     """Returns the key by which a call is ordered, or runs one at a time."""
     atomicity = atomicity_of(task.func)
@@ -74,7 +96,7 @@ def _message_key(task: Task[..., Any], args: list[Any], kwargs: dict[str, Any]) 
 
 def read_call(body_text: str) -> TaskCall:
     """Returns the call in a message's body. Raises ImportError if this code lacks the task."""
-    body = json.loads(body_text)  # with floats, where `Message.body` has Decimals
+    body = parse_body(body_text, json.loads)  # with floats, where `Message.body` has Decimals
     task = import_task(body["task"])
     run_after = datetime.fromisoformat(body["run_after"]) if "run_after" in body else None
     used = {

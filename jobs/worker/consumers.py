@@ -18,6 +18,7 @@ from jobs.lib import contexts
 from jobs.lib.database import Recovery, close_connection
 from jobs.lib.logs import Logger
 from jobs.queue import ISOLATED, SHARED
+from jobs.worker.full_disk import FullDiskOutage
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.watchdog import Activity
 
@@ -43,6 +44,7 @@ class Host:
     pool: Executor | None = None  # performs external side effects instead of each consumer's own threads
     start_child: Callable[[int], Any] | None = None  # a StartChild. Without it, ordinary tasks run in threads
     in_order: bool = False  # a test handles the messages of each subscription in the order of publication
+    full_disk: FullDiskOutage = field(default_factory=FullDiskOutage)
 
     @property
     def suspect_crashes(self) -> int:
@@ -94,6 +96,7 @@ def run(consumer: Consumer, host: Host, is_needed: Callable[[], bool] = lambda: 
         except Exception as error:
             has_failed = True
             consumer.activity.stop()
+            host.full_disk.note(error)
             pause = min(recovery.failed(error), RECONNECT_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds())
             (host.grace_over if host.stopping.is_set() else host.stopping).wait(pause)
     if not host.stopping.is_set():

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from jobs import errors
 from jobs.processes import sigterm
+from jobs.worker import full_disk
 from jobs.worker.retries import CRASHES, FailureKind, classify, positive_number, reason_of, shortest_wait
 
 # The classes that decide what follows an error, the most specific first.
@@ -78,6 +79,8 @@ def _base_of(error: BaseException) -> type[Exception]:
     for base in DECISIVE_CLASSES:
         if isinstance(error, base):
             return base
+    if full_disk.has_caused(error):
+        return errors.AwayError
     if isinstance(error, CRASHES):
         return errors.ChildDiedError
     return errors.TransientError if classify(error) is FailureKind.TRANSIENT else Exception

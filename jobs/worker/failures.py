@@ -34,7 +34,7 @@ from jobs.hooks import origin_of
 from jobs.lib import database, sentry, tracing
 from jobs.lib.logs import Logger
 from jobs.lib.masking import mask_plain_text
-from jobs.messages import Message, NewMessage, is_task, task_name
+from jobs.messages import Message, NewMessage, is_task
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
 from jobs.processes import sigterm
@@ -42,7 +42,7 @@ from jobs.processes.registry import process_name
 from jobs.queue import settle
 from jobs.queue.settle import HeldDeliveries
 from jobs.subscriptions import Route
-from jobs.worker import retries
+from jobs.worker import full_disk, retries
 from jobs.worker.error_copies import traceback_of
 from jobs.worker.handler_calls import HANDLER_ERRORS, current_session, handler_failed, raise_if_disconnected
 from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortest_wait
@@ -52,7 +52,7 @@ LOGGED_FOR = "_jobs_logged_for"  # an attribute that we set on an error: the att
 POSTPONED_SECONDS = 0.1
 MAX_MASKED = 4_000  # characters; more than is stored
 # An outage is not the message's fault: the other side is unavailable or throttles us, or this worker's code is too old.
-# These errors use no attempt, until we have tried for settings.OUTAGE_RETRY_PERIOD.
+# These errors and a full disk use no attempt, until we have tried for settings.OUTAGE_RETRY_PERIOD.
 OutageError = AwayError | ThrottledError | OlderCodeError
 
 
@@ -105,7 +105,7 @@ def dead_letter(
         note=note,
     )
     _move_to_dead_letters(held, route, {message: error}, {message: details})
-    if is_task(message.type) and isinstance(error, OutageError | WorkerCrashError):  # no attempt has reported these
+    if is_task(message.type) and (_is_outage(error) or isinstance(error, WorkerCrashError)):  # not reported yet
         _report_to_sentry(message, error, route.name)
     log.warning(
         "delivery.dead_lettered",
@@ -146,11 +146,15 @@ def _requeue_if_interrupted(held: HeldDeliveries, route: Route, message: Message
     return False
 
 
+def _is_outage(error: BaseException) -> bool:
+    return isinstance(error, OutageError) or full_disk.has_caused(error)
+
+
 def _decide_about_outage(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, until_probe: float
 ) -> Retry | None:
     """Returns a retry that uses no attempt during an outage. Returns None for other errors, or if it lasts too long."""
-    if not isinstance(error, OutageError):
+    if not _is_outage(error):
         return None
     now = database.now()
     limit = settings.OUTAGE_RETRY_PERIOD
@@ -219,7 +223,7 @@ def _wait_for_newer_code(
     reason = settle.clean_text(reason_of(error), 300).partition("\n")[0]
     log.warning("delivery.not_attempted", subscription=route.name, **_log_fields(message, error), reason=reason)
     requeue_unfinished(held, route, message, NotAttemptedError(reason), delay=delay)
-    worker_counters.count_unknown_types(held.partition, [task_name(message.type, message.body)])
+    worker_counters.count_unknown_types(held.partition, [message.task])
     handler_failed.send(None, error=error, event_id=message.event_id)
 
 
@@ -233,7 +237,7 @@ def report_error(event: str, message: Message, error: BaseException, **fields: s
         return
     note_logged(message, error)
     is_unexpected = classify(error) not in {FailureKind.PERMANENT, FailureKind.TRANSIENT}
-    uses_attempt = not isinstance(error, OutageError | PostponedError)
+    uses_attempt = not _is_outage(error) and not isinstance(error, PostponedError)
     if is_unexpected or (is_task(message.type) and uses_attempt):
         _report_to_sentry(message, error, fields.get("subscription", ""))
     if is_unexpected:
@@ -261,7 +265,7 @@ def _log_fields(message: Message, error: BaseException) -> dict[str, object]:
 
 def task_field(message: Message | NewMessage) -> dict[str, str]:
     """Returns the field `task`, as for a log line, if the message calls a task."""
-    return {"task": task_name(message.type, message.body)} if is_task(message.type) else {}
+    return {"task": message.task} if is_task(message.type) else {}
 
 
 def requeue_unfinished(

@@ -17,7 +17,7 @@ from jobs.conf import settings
 from jobs.lib.contexts import new_context
 from jobs.lib.tracing.context import TRACE_CONTEXT, TRACESTATE, parse_context, trace_id
 from jobs.lib.tracing.sdk import make_provider
-from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage, is_task, task_name
+from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage, is_task
 
 ROOT = Context()  # the context of a span without a parent
 SYSTEM = "jobs"  # the name of our messaging system in the semantic conventions
@@ -111,7 +111,7 @@ def _task_of(messages: Sequence[Message | NewMessage]) -> str:
     """Returns the task's name if all messages call the same one, else ""."""
     if not all(is_task(message.type) for message in messages):  # before any body is parsed
         return ""
-    names = {task_name(message.type, message.body) for message in messages}
+    names = {message.task for message in messages}
     return names.pop() if len(names) == 1 else ""
 
 

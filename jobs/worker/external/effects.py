@@ -44,7 +44,7 @@ class Effect:
     has_lease: bool = True
     hook_failures: int = 0  # of `on_failure`, which gets a second try after a lost connection
     failed_records: int = 0
-    record_at: float = 0.0  # not before
+    record_at: float = 0.0  # its result or its failure is not recorded before this time
     is_over: bool = False  # we have acknowledged or dead-lettered its message
 
     def run(self, future: Future[Any]) -> None:

@@ -49,6 +49,7 @@ log = Logger(__name__)
 MAX_WAITING = 32  # unsettled effects without a slot; any more keep new effects from starting
 DUPLICATE_DELAY_SECONDS = 1.0  # how long a second delivery of an event waits for the first
 BUSY_SECONDS = 1.0  # how long a result waits for a database that is locked, full or read-only
+UNSETTLED_SECONDS = 10.0  # how long a failure waits after it could not be recorded
 # Of VISIBILITY_TIMEOUT: how often leases are renewed. The rest covers a call of the handler until HANDLER_TIME_LIMIT.
 RENEWAL_SHARE = 1 / 15
 AFTER_CUT_SECONDS = 0.5  # for a handler to return when a stopping worker has cut its connection
@@ -116,7 +117,8 @@ class ExternalExecutor:
         now = time.monotonic()
         self._record_in_groups([effect for effect in self._in(Stage.FINISHED) if effect.record_at <= now])
         for effect in self._in(Stage.FAILED):
-            self._settle_failed(effect)
+            if effect.record_at <= time.monotonic():
+                self._settle_or_put_aside(effect)
         if not any(effect.is_probe for effect in self._in(Stage.RUNNING)):
             self.breaker.release_probe()
 
@@ -288,6 +290,17 @@ class ExternalExecutor:
             return Retry(BUSY_SECONDS)
         last_try = self.route.attempt_limit_of(effect.message)
         return failures.decide(self.route, effect.message, error, tries=last_try)
+
+    def _settle_or_put_aside(self, effect: Effect) -> None:
+        """Settles a failed effect. If only this one cannot be settled, it keeps its lease and waits alone."""
+        try:
+            self._settle_failed(effect)
+        except Exception as error:
+            if database_is_unavailable(error) or not self._pauses:
+                raise
+            log.exception("settle.failed", subscription=self.route.name, event_id=effect.message.event_id)
+            effect.has_slot = False
+            effect.record_at = time.monotonic() + UNSETTLED_SECONDS
 
     def _settle_failed(self, effect: Effect) -> None:
         """Requeues or dead-letters the delivery of a failed effect."""

@@ -154,7 +154,7 @@ class TransactionalConsumer:
             if self._urgencies and count:  # however small the batch was, tasks with a lower priority may wait
                 self._has_more, self._was_small = True, False
 
-        self._executor = BatchExecutor(route, next_scan, on_scan, self.host.stopping.is_set, self.activity, size)
+        self._executor = BatchExecutor(route, next_scan, on_scan, self.host, self.activity, size)
         try:
             return self._executor.run(batch).suspect_crashes
         finally:

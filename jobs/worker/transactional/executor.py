@@ -16,18 +16,19 @@ from contextlib import suppress
 from typing import cast
 
 import structlog
-from django.db import connection, transaction
+from django.db import Error, connection, transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib import tracing
 from jobs.lib.logs import Logger
 from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
-from jobs.queue import batches, ledger, markers
+from jobs.queue import Partition, batches, ledger, markers
 from jobs.queue.batches import Batch
 from jobs.queue.markers import Marker
 from jobs.queue.scans import NOTHING_SCANNED, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
+from jobs.worker.consumers import Host
 from jobs.worker.failures import WorkerCrashError, dead_letter_poison, postpone_unknown_types, settle_failure
 from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
 from jobs.worker.transactional.batch_sizes import BatchSize, SlowBatchError, TimedBatch
@@ -55,7 +56,7 @@ class BatchExecutor:
         route: Route,
         next_scan: Callable[[], Scan],
         on_scan: Callable[[Scan, Batch, int], None],
-        stopping: Callable[[], bool],
+        host: Host,
         activity: Activity,
         size: BatchSize,
     ) -> None:
@@ -63,7 +64,7 @@ class BatchExecutor:
         self.handler = cast(Apply, route.handler)
         self.next_scan = next_scan
         self.on_scan = on_scan
-        self.stopping = stopping
+        self.host = host
         self.activity = activity
         self.size = size
         self.applied = 0
@@ -78,7 +79,7 @@ class BatchExecutor:
         while sizes:
             batch_size = min(sizes.pop(0), self.size.limit)
             result, next_sizes = self._run_transaction(batch_size)
-            if self.stopping():
+            if self.host.stopping.is_set():
                 break  # nothing is in flight between two transactions
             sizes = next_sizes + sizes
         return result
@@ -93,7 +94,7 @@ class BatchExecutor:
                 batch = batches.take(scan, size, check_ledger=self._check_ledger)
                 self.on_scan(scan, batch, size)
                 if batch.crashed is not None and batch.crashed == self._crashed:  # seen twice, so it is a crash
-                    markers.count_crash(scan, batch.crashed)
+                    self._count_crash(scan, batch.crashed)
                 elif batch.messages:
                     self.batch = batch
                     self._handle(batch)
@@ -102,9 +103,11 @@ class BatchExecutor:
             self._check_ledger = True
             return NOTHING_SCANNED, [size]
         except HANDLER_ERRORS as error:
-            raise_if_disconnected(session, error)
             if self.batch is None:  # the claim has failed, so no message is to blame
+                _clear_marker_of_claim(scan.partition, error)
+                raise_if_disconnected(session, error)
                 raise
+            raise_if_disconnected(session, error)
             return batch.scan, self._recover(batch, error)
         finally:
             self.batch = None
@@ -148,6 +151,13 @@ class BatchExecutor:
             self.size.record(len(messages), time.monotonic() - began)
             if timed.was_stopped:  # whatever the handler made of that error
                 raise SlowBatchError
+
+    def _count_crash(self, scan: Scan, marker: Marker) -> None:
+        """Counts an attempt for the marked batch, unless a full disk has cut it off."""
+        if self.host.full_disk.is_recent():
+            markers.clear(scan.partition)
+        else:
+            markers.count_crash(scan, marker)
 
     def _wait_to_confirm_crash(self, marker: Marker) -> None:
         """Gives the worker of a newly found marker time to clear it. Only a marker that stays counts as a crash."""
@@ -208,6 +218,14 @@ class BatchExecutor:
                     write()
         except LeaseLostError as error:
             log.warning("lease.lost", subscription=self.route.name, detail=str(error))
+
+
+def _clear_marker_of_claim(partition: Partition, error: BaseException) -> None:
+    """Clears the marker that a failed claim may have set, if need be over a new connection."""
+    if isinstance(error, MemoryError):  # its messages are too large, and only as suspects are they claimed singly
+        return
+    with suppress(Error):  # the caller reports the first error
+        markers.clear(partition)
 
 
 def first_of_each(messages: Sequence[Message], fresh: set[str]) -> list[Message]:

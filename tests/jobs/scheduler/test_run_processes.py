@@ -3,17 +3,20 @@
 import signal
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 from typing import Any
-from unittest.mock import ANY
+from unittest.mock import ANY, Mock
 
 import pytest
 from django.conf import settings
 
+from jobs.lib import database
 from jobs.processes.subprocesses import Subprocess
 from jobs.scheduler import run_processes, store
 from jobs.slots import SlotOutcome
+from tests.helpers.jobs.refusals import refusing
 from tests.helpers.jobs.scheduler.runs import DAY, Held, T, chunks, known_since, only, run_of, scheduler
 from tests.helpers.jobs.scheduler.under_test import job
 
@@ -55,3 +58,19 @@ def test_a_run_that_was_taken_away_before_its_process_began_does_nothing(schedul
     assert store.requeue(run.claimed, SlotOutcome.WAITING, uses_attempt=False)
     assert run_processes._run_if_ours(nightly, run.claimed) == 0
     assert (run_of("nightly").outcome, chunks()) == ("waiting", [])
+
+
+def test_a_run_whose_result_finds_no_room_uses_no_attempt(schedule: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    known_since("nightly", T - DAY)
+    held = Held()
+    scheduler(only(schedule, "nightly"), held).step(T)
+    ((nightly, run),) = held.runs
+    claimed = replace(run.claimed, scheduled_for=database.now())
+    monkeypatch.setattr(run_processes, "_stop_at_signals", lambda _: None)
+    monkeypatch.setattr(run_processes.leftovers, "tag_sessions", lambda _: None)
+    with refusing("jobs_run", statement="UPDATE"):
+        code = run_processes._execute(claimed, "run-0")
+    processes = run_processes.RunProcesses(limit=1)
+    processes._running.append(run_processes.RunProcess(nightly, claimed, Mock(poll=lambda: code), "run-0"))
+    processes.check()
+    assert (run_of("nightly").outcome, run_of("nightly").attempt) == ("waiting", 0)

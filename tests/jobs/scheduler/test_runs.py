@@ -18,6 +18,7 @@ from jobs.scheduler.job import Run
 from jobs.scheduler.lock_renewal import LockRenewal
 from jobs.scheduler.runner import RunResult, execute_run, recover_expired_runs
 from jobs.slots import SlotOutcome
+from tests.helpers.jobs.refusals import refusing
 from tests.helpers.jobs.scheduler.runs import (
     DAY,
     HOUR,
@@ -304,3 +305,13 @@ def test_a_handler_that_only_returns_a_coroutine_has_not_run(schedule: Any, begi
     job = replace(schedule["yearly"], handler=lambda run: work(run))  # noqa: PLW0108  (as a plain decorator hides it)
     assert execute_run(job, begin()) is RunResult.FAILED
     assert "returned a coroutine" in run_of("yearly").reason
+
+
+@pytest.mark.parametrize(("age", "attempts_used"), [(HOUR, 0), (DAY + HOUR, 1)])
+def test_a_full_disk_costs_a_run_no_attempt_for_a_day(
+    schedule: Any, begin: Any, age: timedelta, attempts_used: int
+) -> None:
+    run = Run(schedule["yearly"], replace(begin().claimed, scheduled_for=database.now() - age))
+    with refusing("test_chunk"):
+        assert execute_run(schedule["yearly"], run) is RunResult.RETRY
+    assert (run_of("yearly").outcome, run_of("yearly").attempt) == ("waiting", attempts_used)
