@@ -104,6 +104,11 @@ ACTIONS_DONE = {
     "reopen": "reopened",
 }
 NOTHING_CHANGED = "Nothing was changed: no dead letters match, or they already have a decision."
+ENDS_QUARANTINE = "This ends the current quarantine of {dead_letters}."
+LEAVES_OUT_QUARANTINED = "This leaves out {dead_letters}."
+ONE_STAYS_QUARANTINED = "1 dead letter stays quarantined."
+STAY_QUARANTINED = "{count:,} dead letters stay quarantined."
+HOW_TO_END_QUARANTINE = "To decide about quarantined ones, use --decision quarantine or --ids."
 REDRIVE_STARTED = "Redrive {redrive} has started with {total}."
 REDRIVE_STARTED_PARTLY = (
     "Redrive {redrive} has started. It sends {sent:,} of {total} and leaves out {left_out:,}: {reasons}."

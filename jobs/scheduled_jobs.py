@@ -51,7 +51,7 @@ def purge_task_results(run: Run) -> None:
 
 
 def purge_dead_letters(run: Run) -> None:
-    """Deletes expired dead letters. An alarm has announced it days before."""
+    """Deletes the dead letters that were decided long ago."""
     before = expiry.dead_letters_start(database.now())
     Chunks(run).repeat(lambda: retention.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
 

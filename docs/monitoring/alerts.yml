@@ -168,12 +168,6 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/dead-letters.md
-      - alert: DeadLettersExpiring
-        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="dead-letters-expiring"})'
-        labels: {severity: warn}
-        annotations:
-          summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/dead-letters.md
       - alert: ClockWasAhead
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="clock-was-ahead"})'
         labels: {severity: page}

@@ -6,6 +6,7 @@ No page counts all rows, and each reads a limited number of them.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -110,10 +111,6 @@ class DecisionForm(forms.Form):
     wake_at = forms.DateTimeField(
         label="Postpone until (UTC)",
         widget=forms.DateTimeInput(attrs={"type": "datetime-local"}, format="%Y-%m-%dT%H:%M"),
-        help_text=(
-            f"Dead letters are deleted after {settings.DEAD_LETTER_RETENTION.days} days. Choose a time at least "
-            f"{settings.DEAD_LETTER_WARN_EXPIRY.days} days earlier."
-        ),
     )
     to = forms.CharField(label="Assign to", max_length=200)
 
@@ -162,6 +159,8 @@ class DeadLetterAdmin(QueueAdmin):
             has_more=len(groups) == store.MAX_GROUPS,
             largest=selectors.find_largest_problem(groups),
             now=now,
+            quarantined=store.count_quarantined(Selection()).left_out,
+            quarantined_query=_quarantined_query(Selection()),
             redrives=Redrive.objects.filter(ended_at=None)[:20],
         )
 
@@ -177,7 +176,7 @@ class DeadLetterAdmin(QueueAdmin):
             except ValueError as error:
                 form.add_error(None, str(error))
         count = ""
-        if page and page.dead_letters and selection.decision == "open":
+        if page and page.dead_letters and selection.decision in ("open", "quarantine"):
             limit = settings.DEAD_LETTER_BATCH
             found = store.count_dead_letters(selection, limit=limit + 1)
             count = f"{found:,}" if found <= limit else f"more than {limit:,}"
@@ -190,6 +189,8 @@ class DeadLetterAdmin(QueueAdmin):
             selection=selection,
             page=page,
             count=count,
+            quarantined=store.count_quarantined(selection).left_out if page and not selection.is_everything else 0,
+            quarantined_query=_quarantined_query(selection),
             next_page=next_page,
             scan_limit=settings.DEAD_LETTER_SCAN_LIMIT,
             query=urlencode(selection.as_query()),
@@ -243,13 +244,13 @@ class DeadLetterAdmin(QueueAdmin):
         if action not in _allowed_actions(request):
             raise PermissionDenied
 
+        now = database.now()
         try:
-            selection = _parse_selection(request)
+            selection = _parse_selection(request, now)
         except ValueError as error:
             messages.error(request, str(error))
             return redirect("admin:jobs_deadletter_changelist")
 
-        now = database.now()
         continued = Redrive.objects.filter(pk=selection.redrive).first() if selection.redrive else None
         submitted = request.POST if "confirm" in request.POST else None
         form = DecisionForm(action, submitted, previous=_find_previous_input(request, selection, continued))
@@ -298,12 +299,19 @@ class DeadLetterAdmin(QueueAdmin):
             helpful=[each for each in alternatives if each in _allowed_actions(request)],
             can_pass=not alternatives,
             count=count,
+            all_need_decision=action.is_decision and store.count_due(selection, now=now, limit=count) == count,
+            quarantines=services.describe_quarantines(action, selection),
             formatted_count=f"{count:,}",
             changed_count=f"{changed_count:,}",
             batch_size=f"{limit:,}" if count > limit else "",
             filters=selection.as_query().items(),
             query=urlencode(selection.as_query()),
         )
+
+
+def _quarantined_query(selection: Selection) -> str:
+    """Returns the query for the list of a selection's quarantined dead letters."""
+    return urlencode({**selection.as_query(), "decision": DeadLetterDecision.QUARANTINE.value})
 
 
 def _allowed_actions(request: HttpRequest) -> list[Action]:
@@ -334,8 +342,8 @@ def _find(model: Any, object_id: str) -> Any:
     return found
 
 
-def _parse_selection(request: HttpRequest) -> Selection:
-    """Reads the checked rows or the filters. Excludes later dead letters, so that the count shown stays true."""
+def _parse_selection(request: HttpRequest, now: datetime) -> Selection:
+    """Reads the checked rows or the filters. Excludes later dead letters and quarantines, so the page stays true."""
     ticked = request.POST.getlist("letter")
     if ticked:
         query: dict[str, Any] = {"ids": ",".join(ticked)}
@@ -347,6 +355,8 @@ def _parse_selection(request: HttpRequest) -> Selection:
     selection = Selection.from_query({"up_to": str(store.last_id() or 1), **query})
     if selection.is_everything:
         raise ValueError("Select dead letters, or use a filter.")
+    if selection.names_quarantined and not selection.seen_at:
+        return replace(selection, seen_at=now)
     return selection
 
 
@@ -367,6 +377,8 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
         text = services.describe_redrive(result)
     else:
         text = action.describe_result(len(result.ids), left_out=result.left_out, **form.cleaned_data)
+    if result.quarantined:
+        text += f" {services.describe_still_quarantined(result.quarantined)}"
     (messages.success if result.ids else messages.warning)(request, text)
     if result.rest:
         request.session[SESSION_KEY] = {name: form.data[name] for name in form.fields if name in form.data}
@@ -414,6 +426,8 @@ class RedriveAdmin(QueueAdmin):
             may_stop=is_stoppable and self._may_redrive(request, run),
             failures=store.failures_again(run.pk) if run.counts.get(RedriveOutcome.FAILED_AGAIN) else [],
             undecided=undecided,
+            quarantined=store.count_quarantined(Selection(redrive=run.pk)).left_out,
+            quarantined_query=_quarantined_query(Selection(redrive=run.pk)),
             other_subscriptions=store.other_subscriptions(Selection(redrive=run.pk), undecided=False)
             if run.ended_at
             else [],
@@ -441,10 +455,10 @@ class RedriveAdmin(QueueAdmin):
 
 @admin.register(AuditEntry)
 class AuditEntryAdmin(QueueAdmin):
-    list_display = ("at", "action", "by_name", "dead_letters", "selection", "note")
+    list_display = ("at", "action", "by_name", "dead_letters", "subject", "note")
     list_filter = ("action",)
     ordering = ("-id",)
-    fields = ("at", "action", "by_name", "selection", "dead_letter_ids", "note", "details")
+    fields = ("at", "action", "by_name", "subject", "dead_letter_ids", "note", "details")
 
     @admin.display(description="by")
     def by_name(self, entry: AuditEntry) -> str:

@@ -14,6 +14,7 @@ from jobs.lib.time_format import read_time, utc
 
 MAX_IDS = 1_000
 MAX_ID = 2**63 - 1
+_KINDS = {"open": "undecided dead letters", "quarantine": "quarantined dead letters"}
 
 
 @dataclass(frozen=True)
@@ -22,11 +23,14 @@ class Selection:
 
     error         class of the error
     task          path of the task that failed
-    decision      one of the decisions, or "open" for dead letters that need one
+    decision      one of the decisions, or "open" for dead letters that need one. "quarantine" is one that has not ended
     redrive       the redrive that they were last in; with "open", the dead letters that it did not send
     since, until  when they were dead-lettered
     up_to         the last id, so that dead letters which arrive later are not included
     after         the last id of the previous batch of a large decision
+    seen_at       when the person saw them, so that a decision ends no quarantine that began later
+
+    A decision leaves quarantined dead letters out, unless the selection `names_quarantined`.
     """
 
     ids: tuple[int, ...] = ()
@@ -42,11 +46,19 @@ class Selection:
     up_to: int | None = None
     after: int | None = None
     task: str = ""
+    seen_at: datetime | None = None
+
+    @property
+    def names_quarantined(self) -> bool:
+        """Returns whether it selects by number, or asks for the quarantined ones."""
+        return bool(self.ids) or self.decision == "quarantine"
 
     @property
     def is_everything(self) -> bool:
         """Returns whether no filter narrows it, which is too broad for a decision."""
-        return replace(self, up_to=None, after=None, decision="") == Selection()
+        if self.names_quarantined:
+            return False
+        return replace(self, up_to=None, after=None, seen_at=None, decision="") == Selection()
 
     def as_query(self) -> dict[str, str]:
         """Returns the filters as texts, for a query string or hidden form fields."""
@@ -76,9 +88,15 @@ class Selection:
             shown = ", ".join(map(str, self.ids[:10]))
             more = f" and {len(self.ids) - 10} more" if len(self.ids) > 10 else ""
             return f"{'dead letters' if len(self.ids) > 1 else 'dead letter'} {shown}{more}"
-        text = "undecided dead letters" if self.decision == "open" else "dead letters"
-        others = replace(self, subscription="", origin="", redrive=None, since=None, until=None, up_to=None, after=None)
-        filters = {name.replace("_", " "): value for name, value in others.as_query().items() if value != "open"}
+        text = _KINDS.get(self.decision, "dead letters")
+        others = Selection(
+            fingerprint=self.fingerprint,
+            error=self.error,
+            event_id=self.event_id,
+            decision="" if self.decision in _KINDS else self.decision,
+            task=self.task,
+        )
+        filters = {name.replace("_", " "): value for name, value in others.as_query().items()}
         parts = (
             f"of redrive {self.redrive}" if self.redrive else "",
             f"in {self.subscription}" if self.subscription else "",
@@ -89,6 +107,20 @@ class Selection:
         )
         narrowed = [part for part in parts if part]
         return " ".join([text, *narrowed] if narrowed else ["all", text])
+
+
+@dataclass(frozen=True)
+class ActionScope:
+    """Which dead letters of a selection an action gets. The default is that of a decision."""
+
+    only_undecided: bool = True
+    ends_quarantine: bool = True  # so it gets only the quarantined ones that the selection names
+
+
+DECIDING = ActionScope()
+REOPENING = ActionScope(only_undecided=False)
+ASSIGNING = ActionScope(ends_quarantine=False)
+EVERYTHING = ActionScope(only_undecided=False, ends_quarantine=False)
 
 
 def siblings(origin: str, time: datetime, window: timedelta) -> Selection:
@@ -123,6 +155,7 @@ _PARSERS: dict[str, Any] = {
     "redrive": partial(_parse_id, of="redrive"),
     "since": parse_time,
     "until": parse_time,
+    "seen_at": parse_time,
     "up_to": _parse_id,
     "after": _parse_id,
 }

@@ -38,6 +38,7 @@ class DeadLetterReport:
     siblings       the dead letters from the same origin around the same time
     siblings_all   how many there are; `siblings_open`: undecided ones; `siblings_here`: those in the same subscription
     is_old         the ledger may have forgotten whether the message was applied
+    removed_at     None until it is decided
     """
 
     body: str
@@ -53,7 +54,7 @@ class DeadLetterReport:
     siblings_here: int
     is_superseded: bool
     is_old: bool
-    removed_at: datetime
+    removed_at: datetime | None
 
 
 def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
@@ -68,6 +69,7 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
         else None
     )
     count_all, count_open, count_here = store.count_siblings(near, dead_letter.subscription_name) if near else (0, 0, 0)
+    decided_at = None if dead_letter.waits_from else dead_letter.decided_at  # a quarantine only postpones it
     return DeadLetterReport(
         body=body,
         attributes=hooks.mask(dumps_readable(dead_letter.attributes)),
@@ -82,7 +84,7 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
         siblings_here=count_here,
         is_superseded=dead_letter.waits_from is not None and bool(hooks.superseded([message])),
         is_old=dead_letter.published_at < expiry.ledger_start(now),
-        removed_at=expiry.removal_time(dead_letter.dead_lettered_at),
+        removed_at=expiry.removal_time(decided_at) if decided_at else None,
     )
 
 

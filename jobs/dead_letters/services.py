@@ -1,7 +1,8 @@
 """Applies decisions to dead letters, for the admin and `manage.py dead_letters`.
 
 Guarantee: a decision, its audit entry and the command that it publishes are one transaction. It locks the dead letters
-and skips those already decided, so two people, or two clicks, cannot decide about a dead letter twice.
+and skips those already decided, so two people, or two clicks, cannot decide about a dead letter twice. It ends a
+quarantine only if the selection names those dead letters.
 
 One call handles at most DEAD_LETTER_BATCH dead letters; the result says what remains. Decided dead letters stay in the
 table until retention removes them. Callers check permissions.
@@ -21,7 +22,7 @@ from django.db import transaction
 from jobs import labels
 from jobs.conf import settings
 from jobs.dead_letters import dry_run, expiry, store
-from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.filters import ASSIGNING, DECIDING, EVERYTHING, REOPENING, ActionScope, Selection
 from jobs.dead_letters.redrive import command, resume_abandoned
 from jobs.hooks import load_dead_letter_hooks
 from jobs.lib.logs import Logger
@@ -57,11 +58,13 @@ class ActionResult:
     """The dead letters that an action changed, and how many it left unchanged because it does not apply to them.
 
     `rest` selects the remaining dead letters if there were more than DEAD_LETTER_BATCH. Run the same action on it.
-    `check` says which dead letters a redrive leaves out, and why.
+    `check` says which dead letters a redrive leaves out, and why. `quarantined` counts those that stay in their
+    quarantine, in this batch and in the rest.
     """
 
     ids: list[int]
     left_out: int = 0
+    quarantined: int = 0
     rest: Selection | None = None
     redrive: Redrive | None = None
     check: dry_run.DryRun | None = None
@@ -74,14 +77,16 @@ class ActionResult:
 
 @contextmanager
 def _action(
-    name: str, selection: Selection, by: str, note: str, *, undecided: bool = True, **details: Any
+    name: str, selection: Selection, by: str, note: str, *, scope: ActionScope = DECIDING, **details: Any
 ) -> Iterator[ActionResult]:
     """Locks the first DEAD_LETTER_BATCH dead letters of a selection, yields them, and writes the audit entry."""
     _validate(selection, by, note)
     limit = settings.DEAD_LETTER_BATCH
     with transaction.atomic():
-        ids = store.lock_dead_letters(selection, undecided=undecided, limit=limit + 1)
+        ids = store.lock_dead_letters(selection, scope, limit=limit + 1)
         result = ActionResult(ids[:limit], rest=replace(selection, after=ids[limit - 1]) if len(ids) > limit else None)
+        if scope.ends_quarantine:
+            result.quarantined = store.count_quarantined(selection).left_out
         yield result
         if not result.ids:
             return
@@ -132,26 +137,19 @@ def discard_superseded(*, selection: Selection, by: str, note: str, now: datetim
 def quarantine(*, selection: Selection, by: str, note: str, wake_at: datetime, now: datetime) -> ActionResult:
     """Postpones the decision, and the alarms about it, until `wake_at`."""
     with _action("quarantine", selection, by, note, wake_at=wake_at.isoformat()) as result:
-        _check_wake_at(wake_at, _select(result.ids), now)
+        _check_wake_at(wake_at, now)
         store.decide(result.ids, DeadLetterDecision.QUARANTINE, by=by, note=note, waits_from=wake_at)
     return result
 
 
-def _check_wake_at(wake_at: datetime, selection: Selection, now: datetime) -> None:
+def _check_wake_at(wake_at: datetime, now: datetime) -> None:
     if wake_at <= now:
         raise ActionRefusedError(f"wake_at: {utc(wake_at)} has passed. Choose a time in the future.")
-    if oldest := store.oldest_time(selection):
-        removed_at = expiry.removal_time(oldest)
-        latest = removed_at - settings.DEAD_LETTER_WARN_EXPIRY
-        if wake_at > latest:
-            raise ActionRefusedError(
-                f"wake_at: the oldest of these is deleted on {utc(removed_at)}. Choose a time before {utc(latest)}."
-            )
 
 
 def reopen(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
     """Undoes a discard or a quarantine. Redriven dead letters stay redriven."""
-    with _action("reopen", selection, by, note, undecided=False) as result:
+    with _action("reopen", selection, by, note, scope=REOPENING) as result:
         result.keep(store.reopen(result.ids))
     return result
 
@@ -159,7 +157,7 @@ def reopen(*, selection: Selection, by: str, note: str, now: datetime) -> Action
 def assign(*, selection: Selection, by: str, note: str, to: str, now: datetime) -> ActionResult:
     """Names the person who decides."""
     _check_assignee(to)
-    with _action("assign", selection, by, note, to=to) as result:
+    with _action("assign", selection, by, note, scope=ASSIGNING, to=to) as result:
         store.assign(result.ids, to)
     return result
 
@@ -171,7 +169,7 @@ def _check_assignee(to: str) -> None:
 
 def comment(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
     """Adds a comment to the dead letters' audit log."""
-    with _action("comment", selection, by, note, undecided=False) as result:
+    with _action("comment", selection, by, note, scope=EVERYTHING) as result:
         pass
     return result
 
@@ -238,14 +236,16 @@ def alternatives(selection: Selection, *, kind: DeadLetterDecision) -> list[Acti
 
 
 def stop(*, redrive_id: int, by: str, note: str, now: datetime) -> bool:
-    """Stops a redrive and returns whether it was running. Sent messages finish; the others become undecided."""
+    """Stops a redrive and returns whether it was running. Sent messages finish; the others are as before."""
     _validate(Selection(ids=(redrive_id,)), by, note)
     with transaction.atomic():
         running = Redrive.objects.filter(pk=redrive_id, state=Redrive.State.RUNNING, stop_asked_by="")
         stopped = bool(running.update(stop_asked_by=by))
         if stopped:
             details = {"redrive": redrive_id}
-            store.write_audit(by=by, action="stop", selection="", ids=[], note=note, details=details)
+            store.write_audit(
+                by=by, action="stop", selection=f"redrive {redrive_id}", ids=[], note=note, details=details
+            )
             log.info("redrive.stop_requested", redrive=redrive_id)
         resume_abandoned()  # a worker carries out the stop, for which the redrive needs its command
     return stopped
@@ -263,6 +263,7 @@ class Action:
     parameters  what the service needs besides a reason
     redrives    the kind of redrive that it starts, which is preceded by a dry run
     applies_to  the decisions that a dead letter may have; "" is none yet
+    scope       the one with which its service locks dead letters
     """
 
     name: str
@@ -276,6 +277,7 @@ class Action:
     parameters: tuple[str, ...] = ()
     redrives: DeadLetterDecision | None = None
     applies_to: tuple[str, ...] = UNDECIDED
+    scope: ActionScope = DECIDING
 
     @property
     def is_decision(self) -> bool:
@@ -356,7 +358,8 @@ ACTIONS = {
         Action(
             "quarantine",
             "Quarantine",
-            "Postpone the decision until a date that you choose. Until then they raise no alarm.",
+            "Postpone the decision until a date that you choose. Until then they raise no alarm, and actions for a"
+            " whole list leave them out.",
             permission="quarantine",
             run=quarantine,
             effect="This would postpone the decision about {dead_letters} until {wake_at}.",
@@ -372,6 +375,7 @@ ACTIONS = {
             effect="This would assign {dead_letters} to {to}.",
             done="{dead_letters} assigned to {to}.",
             parameters=("to",),
+            scope=ASSIGNING,
         ),
         Action(
             "comment",
@@ -382,6 +386,7 @@ ACTIONS = {
             effect="This would add a comment to the audit log of {dead_letters}.",
             done="Comment added to {dead_letters}.",
             applies_to=("", *DeadLetterDecision.values),
+            scope=EVERYTHING,
         ),
         Action(
             "reopen",
@@ -393,6 +398,7 @@ ACTIONS = {
             done="{dead_letters} reopened.",
             unchanged="{count:,} left unchanged: they are neither discarded nor quarantined.",
             applies_to=(DeadLetterDecision.DISCARD, DeadLetterDecision.SUPERSEDED, DeadLetterDecision.QUARANTINE),
+            scope=REOPENING,
         ),
     )
 }
@@ -405,14 +411,35 @@ def check(action: Action, *, selection: Selection, now: datetime, **parameters: 
         rate, share = parameters.get("rate_per_second"), parameters.get("stop_share")
         _check_pace(1 if rate is None else rate, 0 if share is None else share)
     elif action.name == "quarantine":
-        _check_wake_at(parameters["wake_at"], selection, now)
+        _check_wake_at(parameters["wake_at"], now)
     elif action.name == "assign":
         _check_assignee(parameters["to"])
 
 
 def count_dead_letters(action: Action, selection: Selection) -> int:
     """Counts the dead letters of a selection that an action applies to."""
-    return store.count_dead_letters(selection, decisions=None if action.is_decision else action.applies_to)
+    decisions = None if action.is_decision else action.applies_to
+    return store.count_dead_letters(selection, action.scope, decisions=decisions)
+
+
+def describe_quarantines(action: Action, selection: Selection) -> list[str]:
+    """Says which quarantines an action would end, and which dead letters it would leave in theirs."""
+    if not action.scope.ends_quarantine:
+        return []
+    left_out, included = store.count_quarantined(selection)
+    sentences = []
+    if included:
+        sentences.append(labels.ENDS_QUARANTINE.format(dead_letters=count_of(included, "dead letter")))
+    if left_out:
+        sentences.append(
+            labels.LEAVES_OUT_QUARANTINED.format(dead_letters=count_of(left_out, "quarantined dead letter"))
+        )
+    return sentences
+
+
+def describe_still_quarantined(count: int) -> str:
+    """Returns “2 dead letters stay quarantined.”, for the result of an action."""
+    return labels.ONE_STAYS_QUARANTINED if count == 1 else labels.STAY_QUARANTINED.format(count=count)
 
 
 def count_superseded(selection: Selection) -> int:

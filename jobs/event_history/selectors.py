@@ -120,8 +120,9 @@ def _limitations() -> list[str]:
     ledger = settings.LEDGER_RETENTION.days
     return [
         "Messages that succeeded on the first attempt show only when they were processed.",
-        f"Attempts and processing times are deleted after {ledger} days, dead letters after"
-        f" {settings.DEAD_LETTER_RETENTION.days} days and messages after {settings.MESSAGE_RETENTION.days} days.",
+        f"Attempts and processing times are deleted after {ledger} days, messages after"
+        f" {settings.MESSAGE_RETENTION.days} days, and dead letters {settings.DEAD_LETTER_RETENTION.days} days after"
+        " their decision.",
         "Attempts that were interrupted because a worker stopped or a service was unavailable are not recorded.",
     ]
 

@@ -175,7 +175,6 @@ DEAD_LETTER_ALARMS = {
         continues="dead-letters-waiting",
     ),
     "dead-letters-waiting": Alarm("Dead letters from {subject} need a decision", WARN, "dead-letters"),
-    "dead-letters-expiring": Alarm("Dead letters from {subject} will be deleted soon", WARN, "dead-letters"),
 }
 JOB_ALARMS = {
     "slot-unnoticed": Alarm(

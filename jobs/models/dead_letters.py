@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 from django.contrib.postgres.fields import ArrayField
@@ -9,9 +10,11 @@ from django.core.checks import CheckMessage
 from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
+from django.utils import timezone
 
 from jobs.lib.plurals import count_of
-from jobs.messages import task_name
+from jobs.lib.time_format import utc
+from jobs.messages import read_for_display, task_name
 
 
 class DeadLetterDecision(models.TextChoices):
@@ -85,8 +88,19 @@ class Redrive(models.Model):
         return f"{count_of(self.total, 'dead letter')}: {'; '.join(results) or 'not sent yet'}"
 
 
+class _BodyField(models.JSONField):  # type: ignore[type-arg]
+    """The body of a dead letter, which may have become one because nobody can parse it."""
+
+    def from_db_value(self, value: str | None, expression: Any, connection: Any) -> Any:
+        return None if value is None else read_for_display(value, json.loads)
+
+    def deconstruct(self) -> Any:
+        name, _, args, kwargs = super().deconstruct()
+        return name, "django.db.models.JSONField", args, kwargs
+
+
 class DeadLetter(models.Model):
-    """A delivery that failed for good and is not retried automatically. Only retention deletes it.
+    """A delivery that failed for good and is not retried automatically. It is deleted only after a decision.
 
     Input that could not be published, such as an unreadable webhook, is a dead letter without a `message_id`. Its
     `subscription_name` is that of the component that received it.
@@ -103,7 +117,7 @@ class DeadLetter(models.Model):
     event_id = models.TextField()
     message_type = models.TextField()
     key = models.TextField()
-    body = models.JSONField()
+    body = _BodyField()
     attributes = models.JSONField()
     cause = models.CharField(max_length=20, choices=Cause)
     error_class = models.TextField()
@@ -137,6 +151,7 @@ class DeadLetter(models.Model):
     older = models.BooleanField(db_default=False, help_text="Newer data had been processed when it was redriven.")
     sent_at = models.DateTimeField(null=True)
     settled_at = models.DateTimeField(null=True)
+    before_redrive = models.JSONField(null=True, help_text="The decision that it gets back if its redrive is stopped.")
 
     class Meta:
         db_table = "jobs_deadletter"
@@ -157,12 +172,13 @@ class DeadLetter(models.Model):
             models.Index(name="jobs_deadletter_sub", fields=["subscription_name", "dead_lettered_at", "id"]),
             # The history of an event, and the previous dead letter of a message that is dead-lettered again.
             models.Index(name="jobs_deadletter_event", fields=["event_id"]),
-            # The alarms: since when the oldest dead letter needs a decision, and when retention removes the first.
+            # The alarms: since when the oldest dead letter needs a decision. Also the quarantined ones.
             models.Index(
                 name="jobs_deadletter_waits",
                 fields=["subscription_name", "waits_from"],
                 condition=Q(waits_from__isnull=False),
             ),
+            # Remove after 0.15.0: the monitor of 0.14.0 reads this index.
             models.Index(
                 name="jobs_deadletter_goes",
                 fields=["subscription_name", "dead_lettered_at"],
@@ -194,6 +210,20 @@ class DeadLetter(models.Model):
 
     def __str__(self) -> str:
         return f"{self.event_id} for {self.subscription_name}: {self.cause}"
+
+    @property
+    def is_quarantined(self) -> bool:
+        """Returns whether it has a quarantine that has not ended."""
+        if self.decision != DeadLetterDecision.QUARANTINE or self.waits_from is None:
+            return False
+        return self.waits_from > timezone.now()
+
+    @property
+    def state(self) -> str:
+        """Describes its decision for lists: “discarded”, “quarantined until …”, or "" if it needs one."""
+        if self.waits_from is None:
+            return self.get_decision_display()
+        return f"quarantined until {utc(self.waits_from)}" if self.is_quarantined else ""
 
     @property
     def task(self) -> str:
@@ -253,4 +283,11 @@ class AuditEntry(models.Model):
         verbose_name_plural = "audit entries"
 
     def __str__(self) -> str:
-        return f"{self.action}: {self.selection}" if self.selection else self.action
+        return f"{self.action}: {self.subject}" if self.subject else self.action
+
+    @property
+    def subject(self) -> str:
+        """Returns what the action was about. Some stored stops name their redrive only in their details."""
+        if self.action == "stop" and not self.selection:
+            return f"redrive {self.details['redrive']}"
+        return self.selection

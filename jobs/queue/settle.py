@@ -246,12 +246,23 @@ SELECT (SELECT coalesce(array_agg(dead_letter_id), '{{}}') FROM routed),
 """  # noqa: S608
 
 
+# A dead letter can outlast its message in the log. Its own copy goes back there with the original id and time, since
+# handlers compare that time. The job `message-months` deletes it again when it has been delivered.
+RESTORE_MESSAGES = """
+INSERT INTO jobs_message (id, published_at, event_id, type, key, body, attributes)
+SELECT message_id, published_at, event_id, message_type, key, body, attributes
+FROM jobs_deadletter WHERE id = ANY (%s::bigint[]) AND message_id IS NOT NULL ORDER BY message_id
+ON CONFLICT DO NOTHING
+"""
+
+
 def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[int], list[Partition]]:
     """Queues dead letters again, each with a corrected body or with None for its own.
 
     Returns the dead letters that were sent (the others are in the ledger) and the partitions that got any.
     """
     rows = [{"id": id_, "body": body} for id_, body in dead_letters.items()]
+    execute(RESTORE_MESSAGES, [[id_ for id_, body in dead_letters.items() if body is None]])
     with joining_whole_tables():
         [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows), "ids": list(dead_letters)})
     return set(sent), [Partition(*each) for each in json.loads(partitions)]

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from django.db import transaction
 
+from jobs.dead_letters.store.conditions import QUARANTINED
 from jobs.lib.database import execute, fetch_tuples
 from jobs.queue import Partition
 from jobs.task_list.filters import NameAndQueue, TaskFilter
@@ -35,7 +36,13 @@ DELAYED = TaskSource(
     f"""t.delayed AND t.visible_at > statement_timestamp() AND {NOT_RUN_SINCE}
         AND (t.first_received_at IS NOT NULL OR r.run_after > statement_timestamp())""",
 )
-FAILED = TaskSource(DEAD_LETTERS, f"t.waits_from IS NOT NULL AND {STATUS} = 'failed' AND {NOT_RUN_SINCE}")
+# As for any dead letter, a quarantine ends only if the task is named, and only one that began before the person looked.
+MAY_END_QUARANTINE = "%(ids)s::text[] IS NOT NULL AND t.decided_at <= %(as_of)s::timestamptz"
+FAILED = TaskSource(
+    DEAD_LETTERS,
+    f"""t.waits_from IS NOT NULL AND (NOT {QUARANTINED} OR {MAY_END_QUARANTINE})
+        AND {STATUS} = 'failed' AND {NOT_RUN_SINCE}""",
+)
 BEING_REDRIVEN = TaskSource(DEAD_LETTERS, "t.redrive_id IS NOT NULL AND t.outcome = 'queued'")
 
 MATCHES = f"""

@@ -47,9 +47,10 @@ class TaskRequest:
 
 def retry(request: TaskRequest) -> Iterator[int]:
     """Redrives the dead letters of failed tasks. Raises ActionRefusedError."""
+    seen_at = database.now()
     for batch in backlog.find_dead_letters(request.tasks, backlog.FAILED):
         result = dead_letter_services.redrive(
-            selection=Selection(ids=tuple(batch.row_ids)),
+            selection=Selection(ids=tuple(batch.row_ids), seen_at=seen_at),
             kind=DeadLetterDecision.REDRIVE,
             by=request.by,
             note=request.note,
@@ -142,7 +143,8 @@ RETRY = TaskAction(
     name="retry",
     label="Retry",
     title="Retry {tasks}",
-    description="Each task runs again with the same arguments, and gets all its attempts again.",
+    description="Each task runs again with the same arguments, and gets all its attempts again. A quarantined task"
+    " runs only if you select it yourself.",
     permission="jobs.redrive_deadletter",
     statuses=(ListedStatus.FAILED,),
     sources=(backlog.FAILED,),

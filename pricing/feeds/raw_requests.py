@@ -13,11 +13,14 @@ from datetime import datetime
 from typing import Any
 
 from django.conf import settings
+from django.db.models.fields.json import KT
 from django.http.request import HttpRequest, RawPostDataException, UnreadablePostError
 
+from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.lib.database import execute, run
 from jobs.messages import dumps, replace_unstorable
+from jobs.models import DeadLetter
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.feeds.errors import FeedError
@@ -45,7 +48,8 @@ VALUES (%(merchant)s::text, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, 
 """
 DELETE_OLD = """
 DELETE FROM pricing_rawbody WHERE id = ANY(ARRAY(
-    SELECT id FROM pricing_rawbody WHERE received_at < %s ORDER BY received_at LIMIT %s))
+    SELECT id FROM pricing_rawbody WHERE received_at < %(before)s AND id::text <> ALL (%(needed)s::text[])
+    ORDER BY received_at LIMIT %(limit)s))
 """
 
 
@@ -98,9 +102,15 @@ def insert_parameters(request: FeedRequest) -> dict[str, Any]:
 
 
 def delete_old_bodies(run: Run) -> None:
-    """Deletes bodies older than FEED_RAW_BODY_RETENTION. A scheduled job."""
-    before = database.now() - settings.FEED_RAW_BODY_RETENTION
-    Chunks(run).repeat(lambda: execute(DELETE_OLD, [before, ROWS_AT_ONCE]), of="raw bodies removed")
+    """Deletes bodies older than FEED_RAW_BODY_RETENTION, except those of dead letters. A scheduled job.
+
+    Downtimes do not count, since a message that has waited through one can still become a dead letter.
+    """
+    before = read_downtimes().before(database.now(), settings.FEED_RAW_BODY_RETENTION)
+    body_ids = DeadLetter.objects.order_by().values_list(KT(f"attributes__{ATTRIBUTE}"), flat=True).distinct()
+    needed = [body_id for body_id in body_ids if body_id is not None]
+    parameters = {"before": before, "needed": needed, "limit": ROWS_AT_ONCE}
+    Chunks(run).repeat(lambda: execute(DELETE_OLD, parameters), of="raw bodies removed")
 
 
 def masked_body(raw: RawBody) -> str:

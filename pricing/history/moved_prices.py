@@ -62,12 +62,15 @@ def find_events(wine_id: str) -> list[WinePriceEvent]:
 
 
 def _queued_events(keys: Collection[str]) -> Iterator[tuple[str, WinePriceEvent]]:
-    waiting = [
-        *Delivery.objects.filter(subscription__name=CONSUMER, key__in=keys).values_list("event_id", flat=True),
-        *DeadLetter.objects.filter(subscription_name=CONSUMER, key__in=keys).values_list("event_id", flat=True),
-    ]
-    logged = LoggedMessage.objects.filter(event_id__in=waiting).exclude(type=WINE_CORRECTED)
-    for event_id, type_, key, body in logged.values_list("event_id", "type", "key", Cast("body", TextField())):
+    deliveries = Delivery.objects.filter(subscription__name=CONSUMER, key__in=keys)
+    waiting = list(deliveries.values_list("event_id", flat=True))
+    columns = ("key", Cast("body", TextField()))
+    logged = LoggedMessage.objects.filter(event_id__in=waiting).values_list("event_id", "type", *columns)
+    dead_letters = DeadLetter.objects.filter(subscription_name=CONSUMER, key__in=keys)  # they can outlast the log
+    copies = dead_letters.order_by("id").values_list("event_id", "message_type", *columns)
+    for event_id, type_, key, body in [*copies, *logged]:
+        if type_ == WINE_CORRECTED:
+            continue
         try:
             _, price = daily_store.parse_observation(Message(0, 0, event_id, type_, key, body, None, "", 1))
         except PermanentError:  # it never becomes a row

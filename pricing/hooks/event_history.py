@@ -28,7 +28,10 @@ ATTRIBUTE_LABELS = {
 
 def retention_notes() -> list[str]:
     days = settings.FEED_RAW_BODY_RETENTION.days
-    return [f"Original requests are deleted after {days} days. Repeated requests of merchants are not listed."]
+    return [
+        f"Original requests are deleted after {days} days, unless they have a dead letter. Repeated requests of"
+        " merchants are not listed."
+    ]
 
 
 def event_origin(message: LoggedEvent) -> Iterator[Fact]:

@@ -184,8 +184,9 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     rita.opens(DEAD_LETTERS)
     assert rita.main.get_by_role("link", name="Redrive", exact=True).count() == 0
     rita.opens(f"{KINDS}decide/redrive/?subscription=price-history&decision=open")
-    rita.sees(f"0 of {MESSAGES} can be sent.")
-    rita.sees(f"{MESSAGES} would fail again")
+    rita.sees("This leaves out 1 quarantined dead letter.")
+    rita.sees(f"0 of {MESSAGES - 1} can be sent.")
+    rita.sees(f"{MESSAGES - 1} would fail again")
     rita.sees("Nothing can be sent now")
     assert rita.main.get_by_role("button").count() == 0
     assert faults(rita.page) == []
@@ -194,14 +195,15 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     rhea = by("rhea")
     rhea.opens(DEAD_LETTERS)
     rhea.all_like_this("Re-adapt and redrive")
-    rhea.sees(f"{MESSAGES - BROKEN} of {MESSAGES} can be sent.")
+    repaired = MESSAGES - BROKEN - 1  # without the quarantined one
+    rhea.sees(f"{repaired} of {MESSAGES - 1} can be sent.")
     rhea.sees(f"{BROKEN} would fail again")
     rhea.sees("2: the request has no price for this wine")
     rhea.decides("Re-adapt and redrive", "adapter 4.2 is deployed")
     expect(rhea.main).to_contain_text("Done at", timeout=60_000)
-    rhea.sees(f"{MESSAGES - BROKEN} processed")
+    rhea.sees(f"{repaired} processed")
     rhea.sees(f"{BROKEN} not sent, would fail again")
-    assert site.ask("SELECT count(*) FROM pricing_pricehistory WHERE wine_id LIKE 'wn_7%%'") == MESSAGES - BROKEN
+    assert site.ask("SELECT count(*) FROM pricing_pricehistory WHERE wine_id LIKE 'wn_7%%'") == repaired
     assert faults(rhea.page) == []
 
     # The three that nothing can help, and the record of it all.
@@ -215,6 +217,7 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     drew.decides("Discard", "mch_082 has sent them again")
     drew.sees(f"{BROKEN} dead letters discarded.")
     assert waiting(site) == 0
+    drew.sees("1 dead letter is quarantined")
     dora.opens(f"{KINDS}{dead_letter}/change/")
     for words in ("Comment by cole@", "Assigned by ann@", "Re-adapted by rhea@"):
         dora.sees(words)

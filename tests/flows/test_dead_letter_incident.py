@@ -270,8 +270,8 @@ def test_decisions_need_a_name_a_reason_and_a_filter(malformed: list[str]) -> No
         services.discard(selection=HISTORY, by="", note="n", now=now)
     with pytest.raises(ActionRefusedError, match="Select dead letters"):
         services.discard(selection=Selection(decision="open", up_to=10**9), by="x", note="n", now=now)
-    with pytest.raises(ActionRefusedError, match="the oldest of these is deleted on"):
-        services.quarantine(selection=HISTORY, wake_at=now + timedelta(days=13), by="x", note="n", now=now)
+    with pytest.raises(ActionRefusedError, match="has passed"):
+        services.quarantine(selection=HISTORY, wake_at=now - timedelta(days=1), by="x", note="n", now=now)
     assert not DeadLetter.objects.exclude(decision="").exists()
 
 

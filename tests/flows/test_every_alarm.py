@@ -202,7 +202,7 @@ def nobody_decides(site, request):
     dead_letter_waits_for(site, 16 * MINUTE)
 
 
-@opens("dead-letters-overdue", "dead-letters-expiring")
+@opens("dead-letters-overdue")
 def nobody_decides_for_days(site, request):
     dead_letter_waits_for(site, 13 * DAY)
 

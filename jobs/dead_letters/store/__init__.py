@@ -5,13 +5,14 @@ people decide at once, each dead letter gets one decision. Callers provide the t
 table and back into the queue is in jobs/queue/settle.py.
 """
 
-from jobs.dead_letters.store.deciding import assign, decide, lock_dead_letters, oldest_time, reopen, write_audit
+from jobs.dead_letters.store.deciding import assign, decide, lock_dead_letters, reopen, write_audit
 from jobs.dead_letters.store.reading import (
     MAX_GROUPS,
     count_dead_letters,
     count_due,
     count_processed,
     count_published_before,
+    count_quarantined,
     count_siblings,
     exclude_newer,
     iterate_messages,
@@ -44,6 +45,7 @@ __all__ = [
     "count_outcomes",
     "count_processed",
     "count_published_before",
+    "count_quarantined",
     "count_siblings",
     "decide",
     "exclude_newer",
@@ -60,7 +62,6 @@ __all__ = [
     "load_timeline",
     "lock_dead_letters",
     "lock_queued",
-    "oldest_time",
     "other_subscriptions",
     "refuse",
     "release",

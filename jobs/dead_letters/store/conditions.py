@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.filters import DECIDING, EVERYTHING, ActionScope, Selection
 
-UNDECIDED = "waits_from IS NOT NULL"
+QUARANTINED = "(decision = 'quarantine' AND waits_from > statement_timestamp())"
+NEEDS_DECISION = f"(waits_from IS NOT NULL AND NOT {QUARANTINED})"
+DECISIONS = {"open": NEEDS_DECISION, "quarantine": QUARANTINED}
 CONDITIONS = {
     "ids": "id = ANY(%(ids)s)",
     "fingerprint": "fingerprint = %(fingerprint)s",
@@ -33,13 +35,34 @@ def sql_conditions(selection: Selection) -> tuple[str, str, dict[str, Any]]:
     served_by_index = {"ids", "redrive", "since", "until", next((name for name in INDEXED if name in parameters), "")}
     indexed: list[str] = []
     others: list[str] = []
-    for name, value in parameters.items():
-        condition = UNDECIDED if name == "decision" and value == "open" else CONDITIONS[name]
-        (indexed if name in served_by_index else others).append(condition)
+    conditions = {**CONDITIONS, "decision": DECISIONS.get(selection.decision, CONDITIONS["decision"])}
+    for name, condition in conditions.items():
+        if name in parameters:
+            (indexed if name in served_by_index else others).append(condition)
     parameters["ids"] = list(selection.ids)
     return " AND ".join(indexed) or "true", " AND ".join(others) or "true", parameters
 
 
 def where_clause(selection: Selection, *, undecided: bool) -> tuple[str, dict[str, Any]]:
+    """Returns the condition for a selection. With `undecided`, for its dead letters that a decision would change."""
+    return action_clause(selection, DECIDING if undecided else EVERYTHING)
+
+
+def action_clause(selection: Selection, scope: ActionScope) -> tuple[str, dict[str, Any]]:
+    """Returns the condition for the dead letters of a selection that an action with this scope gets."""
     indexed, others, parameters = sql_conditions(selection)
-    return f"{indexed} AND {others}" + (f" AND {UNDECIDED}" if undecided else ""), parameters
+    where = f"{indexed} AND {others}"
+    if scope.only_undecided:
+        where += " AND waits_from IS NOT NULL"
+    if scope.ends_quarantine:
+        where += f" AND NOT {stays_quarantined(selection)}"
+    return where, parameters
+
+
+def stays_quarantined(selection: Selection) -> str:
+    """Returns the condition for the dead letters whose quarantine a decision about this selection may not end."""
+    if not selection.names_quarantined:
+        return QUARANTINED
+    if selection.seen_at:
+        return f"({QUARANTINED} AND decided_at > %(seen_at)s)"
+    return "false"

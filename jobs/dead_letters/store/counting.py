@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from jobs.dead_letters.store.conditions import QUARANTINED
 from jobs.lib.database import fetch_all
 from jobs.messages import TASK_TYPE_PREFIXES
 
@@ -17,25 +18,28 @@ WITH RECURSIVE subscription AS (
     FROM subscription WHERE subscription.name IS NOT NULL
 )
 """
-# Reads at most 1,001 rows and two index entries for each subscription.
+# Follows SUBSCRIPTIONS in a statement, and reads only the quarantined dead letters.
+ALL_QUARANTINED = f"""
+SELECT d.* FROM subscription s CROSS JOIN LATERAL (
+    SELECT * FROM jobs_deadletter WHERE subscription_name = s.name AND {QUARANTINED} OFFSET 0
+) d
+"""
+# Reads at most 1,001 rows and one index entry for each subscription.
 COUNT_UNDECIDED = f"""
 {SUBSCRIPTIONS}
 SELECT s.name,
        (SELECT count(*) FROM (SELECT FROM jobs_deadletter d WHERE d.subscription_name = s.name
                               AND d.waits_from <= %(now)s LIMIT 1001) counted) AS count,
        (SELECT min(d.waits_from) FROM jobs_deadletter d
-        WHERE d.subscription_name = s.name AND d.waits_from <= %(now)s) AS waiting_since,
-       (SELECT min(d.dead_lettered_at) FROM jobs_deadletter d
-        WHERE d.subscription_name = s.name AND d.waits_from IS NOT NULL) AS first_dead_lettered_at
+        WHERE d.subscription_name = s.name AND d.waits_from <= %(now)s) AS waiting_since
 FROM subscription s WHERE s.name IS NOT NULL
 """
 
 
-def count_undecided(now: datetime) -> list[tuple[str, int, datetime | None, datetime]]:
+def count_undecided(now: datetime) -> list[tuple[str, int, datetime | None]]:
     """Counts the dead letters of each subscription that need a decision now, up to 1,001.
 
-    Each row has the name, the count, since when they wait, and when the oldest undecided one was dead-lettered.
-    Retention removes that one first.
+    Each row has the name, the count, and since when they wait.
     """
     return fetch_all(COUNT_UNDECIDED, {"now": now})
 

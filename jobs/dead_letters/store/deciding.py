@@ -6,19 +6,19 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from jobs.dead_letters.filters import Selection
-from jobs.dead_letters.store.conditions import where_clause
-from jobs.lib.database import execute, fetch_all, fetch_value
+from jobs.dead_letters.filters import DECIDING, ActionScope, Selection
+from jobs.dead_letters.store.conditions import action_clause
+from jobs.lib.database import execute, fetch_all
 from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetterDecision
 
 
-def lock_dead_letters(selection: Selection, *, undecided: bool = True, limit: int) -> list[int]:
+def lock_dead_letters(selection: Selection, scope: ActionScope = DECIDING, *, limit: int) -> list[int]:
     """Locks dead letters of a selection in id order and returns their ids.
 
-    Waits for concurrent decisions. With `undecided`, leaves out the dead letters that those have decided.
+    Waits for concurrent decisions, and leaves out the dead letters that those have taken out of the scope.
     """
-    where, parameters = where_clause(selection, undecided=undecided)
+    where, parameters = action_clause(selection, scope)
     rows = fetch_all(
         f"SELECT id FROM jobs_deadletter WHERE {where} ORDER BY id LIMIT %(limit)s FOR NO KEY UPDATE",
         {**parameters, "limit": limit},
@@ -26,10 +26,14 @@ def lock_dead_letters(selection: Selection, *, undecided: bool = True, limit: in
     return [row.id for row in rows]
 
 
+# A redrive keeps what it replaces, for the dead letters that it does not reach before a stop.
 DECIDE = """
 UPDATE jobs_deadletter SET decision = %(decision)s, decided_at = clock_timestamp(), decided_by = %(by)s,
     note = %(note)s, waits_from = %(waits_from)s, redrive_id = %(redrive)s,
-    outcome = CASE WHEN %(redrive)s::bigint IS NULL THEN '' ELSE 'queued' END
+    outcome = CASE WHEN %(redrive)s::bigint IS NULL THEN '' ELSE 'queued' END,
+    before_redrive = CASE WHEN %(redrive)s::bigint IS NOT NULL THEN jsonb_build_object(
+        'decision', decision, 'decided_at', decided_at, 'decided_by', decided_by, 'note', note, 'waits_from', waits_from
+    ) END
 WHERE id = ANY(%(ids)s)
 """
 
@@ -62,13 +66,6 @@ def reopen(ids: Sequence[int]) -> list[int]:
 
 def assign(ids: Sequence[int], to: str) -> None:
     execute("UPDATE jobs_deadletter SET assigned_to = %s WHERE id = ANY(%s)", [to, list(ids)])
-
-
-def oldest_time(selection: Selection) -> datetime | None:
-    """Returns when the oldest undecided dead letter of a selection was dead-lettered."""
-    where, parameters = where_clause(selection, undecided=True)
-    time: datetime | None = fetch_value(f"SELECT min(dead_lettered_at) FROM jobs_deadletter WHERE {where}", parameters)
-    return time
 
 
 def write_audit(

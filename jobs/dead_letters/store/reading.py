@@ -6,13 +6,20 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from jobs.conf import settings
-from jobs.dead_letters.filters import Selection, fingerprint
-from jobs.dead_letters.store.conditions import sql_conditions, where_clause
+from jobs.dead_letters.filters import DECIDING, ActionScope, Selection, fingerprint
+from jobs.dead_letters.store.conditions import (
+    NEEDS_DECISION,
+    action_clause,
+    sql_conditions,
+    stays_quarantined,
+    where_clause,
+)
+from jobs.dead_letters.store.counting import ALL_QUARANTINED, SUBSCRIPTIONS
 from jobs.hooks import DeadLetterMessage
-from jobs.lib.database import fetch_all, fetch_value
+from jobs.lib.database import fetch_all, fetch_tuples, fetch_value
 from jobs.models.dead_letters import DeadLetter, RedriveOutcome
 from jobs.queue import dead_letter_rows, ledger
 
@@ -92,12 +99,20 @@ def _parse_position(text: str) -> tuple[datetime, int]:
 
 # Groups by fingerprint. `spark` counts the dead letters in each of the last 24 hours, oldest first.
 # Reads the hourly counts in jobs_deadletter_tally, where a million dead letters are a few thousand rows. From
-# jobs_deadletter it reads only the first and the last row of each group.
-GROUPS = """
-WITH grouped AS MATERIALIZED (
-    SELECT fingerprint, sum(letters)::int AS count, sum(waiting)::int AS waiting
-    FROM jobs_deadletter_tally GROUP BY fingerprint HAVING NOT %(undecided)s OR sum(waiting) > 0
-    ORDER BY max(hour) DESC, fingerprint LIMIT %(limit)s
+# jobs_deadletter it reads only the first and the last row of each group, and the quarantined rows: the counts have them
+# as waiting, since no trigger fires when a quarantine ends.
+GROUPS = f"""
+{SUBSCRIPTIONS},
+quarantined AS MATERIALIZED (SELECT fingerprint, count(*) FROM ({ALL_QUARANTINED}) d GROUP BY fingerprint),
+tallied AS (
+    SELECT fingerprint, sum(letters) AS count, sum(waiting) AS waiting, max(hour) AS last_hour
+    FROM jobs_deadletter_tally GROUP BY fingerprint
+),
+grouped AS MATERIALIZED (
+    SELECT fingerprint, tallied.count::int, (waiting - coalesce(quarantined.count, 0))::int AS waiting
+    FROM tallied LEFT JOIN quarantined USING (fingerprint)
+    WHERE NOT %(undecided)s OR waiting > coalesce(quarantined.count, 0)
+    ORDER BY last_hour DESC, fingerprint LIMIT %(limit)s
 )
 SELECT grouped.fingerprint, grouped.count, grouped.waiting, origin.origins, origin.some_origins, hourly.spark,
        last.subscription_name AS subscription, last.message_type, last.error_class, last.reason,
@@ -105,7 +120,7 @@ SELECT grouped.fingerprint, grouped.count, grouped.waiting, origin.origins, orig
        last.dead_lettered_at AS last, first.dead_lettered_at AS first
 FROM grouped
 CROSS JOIN LATERAL (
-    SELECT count(*) AS origins, coalesce((array_agg(origin ORDER BY origin))[1:3], '{}') AS some_origins
+    SELECT count(*) AS origins, coalesce((array_agg(origin ORDER BY origin))[1:3], '{{}}') AS some_origins
     FROM (SELECT DISTINCT origin FROM jobs_deadletter_tally t
           WHERE t.fingerprint = grouped.fingerprint AND origin <> '') named
 ) origin
@@ -138,20 +153,43 @@ def _is_of_one_task(group: Any) -> bool:
 
 
 def count_dead_letters(
-    selection: Selection, *, undecided: bool = True, decisions: Sequence[str] | None = None, limit: int | None = None
+    selection: Selection,
+    scope: ActionScope = DECIDING,
+    *,
+    decisions: Sequence[str] | None = None,
+    limit: int | None = None,
 ) -> int:
-    """Counts the dead letters of a selection, up to `limit`: undecided ones, or those with one of `decisions`."""
-    where, parameters = where_clause(selection, undecided=undecided and decisions is None)
+    """Counts the dead letters of a selection that are in the scope and have one of `decisions`, up to `limit`."""
+    where, parameters = action_clause(selection, scope)
     if decisions is not None:
         where, parameters["decisions"] = f"{where} AND decision = ANY(%(decisions)s)", list(decisions)
     sql = f"SELECT count(*) FROM (SELECT FROM jobs_deadletter WHERE {where} LIMIT %(limit)s) counted"
     return int(fetch_value(sql, {**parameters, "limit": limit}))
 
 
-COUNT_SIBLINGS = """
-SELECT count(*) AS total, count(waits_from) AS undecided,
-       count(waits_from) FILTER (WHERE subscription_name = %(here)s) AS here
-FROM (SELECT waits_from, subscription_name FROM jobs_deadletter WHERE {where} LIMIT %(limit)s) sibling
+class QuarantineCounts(NamedTuple):
+    """The quarantined dead letters that a decision would leave out, and those whose quarantine it would end."""
+
+    left_out: int
+    included: int
+
+
+def count_quarantined(selection: Selection) -> QuarantineCounts:
+    """Counts the quarantined dead letters of a selection, also those that its filter for "open" ones hides."""
+    shown = replace(selection, decision="") if selection.decision == "open" else selection
+    where, parameters = where_clause(shown, undecided=False)
+    columns = f"count(*) FILTER (WHERE {stays_quarantined(selection)}), count(*)"
+    sql = f"{SUBSCRIPTIONS} SELECT {columns} FROM ({ALL_QUARANTINED}) quarantined WHERE {where}"
+    [(left_out, total)] = fetch_tuples(sql, parameters)
+    return QuarantineCounts(left_out, total - left_out)
+
+
+COUNT_SIBLINGS = f"""
+SELECT count(*) AS total, count(*) FILTER (WHERE is_open) AS undecided,
+       count(*) FILTER (WHERE is_open AND subscription_name = %(here)s) AS here
+FROM (
+    SELECT {NEEDS_DECISION} AS is_open, subscription_name FROM jobs_deadletter WHERE {{where}} LIMIT %(limit)s
+) sibling
 """
 
 
@@ -181,7 +219,7 @@ def exclude_newer(selection: Selection) -> Selection:
 
 def count_due(selection: Selection, *, now: datetime, limit: int) -> int:
     """Counts the selected dead letters that need a decision now, up to `limit`. Quarantined ones need it later."""
-    where, parameters = where_clause(selection, undecided=True)
+    where, parameters = where_clause(selection, undecided=False)
     due = f"SELECT FROM jobs_deadletter WHERE {where} AND waits_from <= %(now)s LIMIT %(limit)s"
     return int(fetch_value(f"SELECT count(*) FROM ({due}) counted", {**parameters, "now": now, "limit": limit}))
 
@@ -245,7 +283,7 @@ SELECT DISTINCT other.subscription_name
 FROM (SELECT event_id AS selected_event, subscription_name AS selected_subscription
       FROM jobs_deadletter WHERE {{where}} LIMIT 1000) selected,
      LATERAL {dead_letter_rows.of_event("selected_event")} other
-WHERE other.waits_from IS NOT NULL AND other.subscription_name <> selected_subscription AND ({{where}}) IS NOT TRUE
+WHERE {NEEDS_DECISION} AND other.subscription_name <> selected_subscription AND ({{where}}) IS NOT TRUE
 ORDER BY 1
 """
 

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from django.db.models.functions import Now
-
 from jobs.dead_letters.store.reading import load_messages
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import execute, fetch_all, fetch_tuples
@@ -58,14 +56,24 @@ def fingerprints_not_refused(ids: Sequence[int]) -> list[str]:
     return list(others.order_by("fingerprint").values_list("fingerprint", flat=True).distinct())
 
 
+# A redrive that was stored without `before_redrive` leaves its dead letters undecided from now on.
+RELEASE = """
+UPDATE jobs_deadletter
+SET outcome = '', before_redrive = NULL, (decision, decided_at, decided_by, note, waits_from) = (
+    SELECT coalesce(was.decision, ''), was.decided_at, coalesce(was.decided_by, ''), coalesce(was.note, ''),
+           coalesce(was.waits_from, clock_timestamp())
+    FROM jsonb_to_record(coalesce(before_redrive, '{}'))
+        AS was (decision text, decided_at timestamptz, decided_by text, note text, waits_from timestamptz))
+WHERE redrive_id = %s AND outcome = 'queued'
+"""
+
+
 def release(redrive: int) -> int:
-    """Makes the unsent dead letters of a stopped redrive undecided again, and returns how many there were.
+    """Leaves the unsent dead letters of a stopped redrive as they were before it, and returns how many there were.
 
     They keep its number, by which another redrive can continue with them.
     """
-    return DeadLetter.objects.filter(redrive_id=redrive, outcome="queued").update(
-        decision="", decided_at=None, decided_by="", note="", waits_from=Now(), outcome=""
-    )
+    return execute(RELEASE, [redrive])
 
 
 # Dead letters that failed again are settled when they are dead-lettered again.

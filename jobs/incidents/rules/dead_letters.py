@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from jobs.downtime.periods import NO_DOWNTIMES, Downtimes
 from jobs.incidents.alarms import Condition, condition
-from jobs.lib.time_format import span, utc
+from jobs.lib.time_format import span
 
 if TYPE_CHECKING:
     from django.conf import LazySettings
@@ -21,14 +21,13 @@ MAX_COUNTED_DEAD_LETTERS = 1_000  # the query stops counting one after it
 class WaitingDeadLetters:
     """A subscription's undecided dead letters. Quarantined ones count from the end of their quarantine.
 
-    `oldest`: since when the first of those counted waits. `first_to_expire`: the oldest of all, quarantined or not.
+    `oldest`: since when the first of those counted waits.
     `origin`: who sent all of them, if that is one. `error`: the most frequent one.
     """
 
     subscription: str
     count: int
     oldest: datetime | None
-    first_to_expire: datetime
     origin: str = ""
     error: str = ""
 
@@ -36,7 +35,7 @@ class WaitingDeadLetters:
 def check_dead_letters(
     waiting: Iterable[WaitingDeadLetters], now: datetime, settings: LazySettings, downtimes: Downtimes = NO_DOWNTIMES
 ) -> Iterator[Condition]:
-    """Finds undecided and expiring dead letters. Failures of one sender in several subscriptions are one problem."""
+    """Finds undecided dead letters. Failures of one sender in several subscriptions are one problem."""
     waiting = list(waiting)
     by_origin: dict[str, list[WaitingDeadLetters]] = {}
     for group in waiting:
@@ -48,12 +47,6 @@ def check_dead_letters(
     for group in waiting:
         for condition_ in _check_undecided(group.subscription, [group], now, settings, downtimes):
             yield replace(condition_, depends_on=frozenset({group.origin} & shared.keys()))
-        expires_at = downtimes.after(group.first_to_expire, settings.DEAD_LETTER_RETENTION)
-        if expires_at - now < settings.DEAD_LETTER_WARN_EXPIRY:
-            summary = (
-                f"The oldest undecided dead letter will be deleted on {utc(expires_at)}. Decide about it before then."
-            )
-            yield condition("dead-letters-expiring", group.subscription, summary)
 
 
 def _check_undecided(

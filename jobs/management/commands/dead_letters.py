@@ -78,6 +78,11 @@ class Command(QueueCommand):
             subparser = commands.add_parser(action.name, help=action.description, description=action.description)
             _add_filters(subparser)
             subparser.add_argument(
+                "--decision",
+                choices=["quarantine"],
+                help="only quarantined ones, which other filters leave out of a decision",
+            )
+            subparser.add_argument(
                 "--dry-run", action="store_true", help="show what would happen without changing anything"
             )
             subparser.add_argument("--by", default="", help="your name (required, except for a dry run)")
@@ -133,18 +138,22 @@ class Command(QueueCommand):
             result = action.run(selection=selection, **parameters)
         except UselessRedriveError as error:
             raise ValueError(f"{error} {_what_helps(action, selection)}") from None
-        changed, left_out = len(result.ids), result.left_out
+        changed, left_out, quarantined = len(result.ids), result.left_out, result.quarantined
         while result.rest and not action.redrives:
             self.stderr.write(f"{count_of(changed, 'dead letter')} done. Continuing.")
             result = action.run(selection=result.rest, **parameters)
             changed, left_out = changed + len(result.ids), left_out + result.left_out
-        facts = {"action": action.name, "letters": changed, "left_out": left_out}
+        facts = {"action": action.name, "letters": changed, "left_out": left_out, "quarantined": quarantined}
+        about_quarantined = ""
+        if quarantined:
+            about_quarantined = f" {services.describe_still_quarantined(quarantined)} {labels.HOW_TO_END_QUARANTINE}"
         if result.redrive is None:
-            return facts, action.describe_result(changed, left_out=left_out, **_parameters(action, options))
+            text = action.describe_result(changed, left_out=left_out, **_parameters(action, options))
+            return facts, text + about_quarantined
         if result.rest:
             self.stderr.write("More dead letters match. Run the same command again when this redrive has ended.")
         id_ = result.redrive.pk
-        text = services.describe_redrive(result)
+        text = services.describe_redrive(result) + about_quarantined
         if options["wait"]:
             self.stderr.write(text)
             return self._follow(id_)
@@ -176,6 +185,8 @@ class Command(QueueCommand):
             lines.append(f"To continue with the other {undecided:,}, run {command}.")
         elif undecided:
             lines.append(_recommend(Selection(redrive=run.pk), undecided))
+        if quarantined := store.count_quarantined(Selection(redrive=run.pk)).left_out:
+            lines.append(services.describe_still_quarantined(quarantined))
         if others := store.other_subscriptions(Selection(redrive=run.pk), undecided=False):
             lines.append(f"The same messages also failed in {', '.join(others)}, and need a decision there.")
         return facts, "\n".join(lines)
@@ -253,6 +264,7 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
     """Describes what an action would do."""
     selection, parameters = _select(options), _parameters(action, options)
     services.check(action, selection=selection, now=now, **parameters)
+    quarantines = services.describe_quarantines(action, selection)
     if action.redrives is None:
         is_superseded = action.name == "superseded"
         count = (
@@ -260,8 +272,9 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
         )
         facts = {"action": action.name, "letters": count}
         if not count:
-            return facts, "This would change nothing: no dead letters match that need this action."
-        return facts, f"{action.describe_effect(count, **parameters)} Nothing was changed."
+            nothing = "This would change nothing: no dead letters match that need this action."
+            return facts, " ".join([nothing, *quarantines])
+        return facts, " ".join([action.describe_effect(count, **parameters), *quarantines, "Nothing was changed."])
     result = dry_run.check_selection(selection, kind=action.redrives, now=now)
     facts = {
         "kind": result.kind,
@@ -275,7 +288,7 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
         "older_than_the_ledger": result.old,
         "unknown_to_this_release": result.unknown,
     }
-    sentences = [result.summary, *result.notes]
+    sentences = [result.summary, *result.notes, *quarantines]
     if result.total and not result.sendable:
         sentences.append(_what_helps(action, selection))
     return facts, " ".join([*sentences, "Nothing was changed."])
@@ -302,7 +315,11 @@ def _show_groups(now: datetime, *, undecided: bool) -> tuple[Any, str]:
     facts = [{**g._asdict(), "first": g.first.isoformat(), "last": g.last.isoformat()} for g in groups]
     if largest := selectors.find_largest_problem(groups):
         lines += ["", _recommend(*largest)]
-    return facts, "\n".join(lines) or "No dead letters need a decision."
+    if not lines:
+        lines = ["No dead letters need a decision."]
+    if quarantined := store.count_quarantined(Selection()).left_out:
+        lines += ["", f"Quarantined: {quarantined:,}. To see them, run {_command('list --decision quarantine')}."]
+    return facts, "\n".join(lines)
 
 
 def _show_dead_letters(options: dict[str, Any]) -> tuple[Any, str]:
@@ -311,7 +328,7 @@ def _show_dead_letters(options: dict[str, Any]) -> tuple[Any, str]:
     reasons = store.latest_reasons(dead_letters)
     lines = [
         f"{dead_letter.pk:>8}  {utc(dead_letter.dead_lettered_at)}  {dead_letter.subscription_name}  "
-        f"{dead_letter.event_id}  {dead_letter.get_decision_display() or 'undecided'}  "
+        f"{dead_letter.event_id}  {dead_letter.state or 'undecided'}  "
         f"{_with_task(dead_letter.task, _one_line(reasons[dead_letter.pk], 80))}"
         for dead_letter in dead_letters
     ]
@@ -342,6 +359,9 @@ def _show_details(dead_letter_id: int, now: datetime) -> tuple[Any, str]:
     lines += [f"Attempts: {dead_letter.receive_count}", details.body, *(["Problems:"] if wrong else [])]
     lines += [f"  {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}" for field in wrong]
     lines += ["History:", *(f"  {utc(time)}  {text}" for time, text in details.timeline)]
-    if dead_letter.waits_from:
+    if dead_letter.is_quarantined:
+        by = selectors.username(dead_letter.decided_by)
+        lines += ["", f"It is {dead_letter.state}, by {by}: {dead_letter.note}"]
+    elif dead_letter.waits_from:
         lines += ["", _recommend(Selection(ids=(dead_letter.pk,)), 1)]
     return facts, "\n".join(lines)

@@ -58,10 +58,10 @@ def kill(owner: str, **facts: Any) -> None:
 def test_dead_letters_are_one_entry_before_and_after_their_incidents_open(entries: Entries) -> None:
     make_dead_letter(subscription_name="strict")
     assert entries() == ["Dead letters need a decision 1 in strict"]
-    open_incidents(condition("dead-letters-overdue", "strict", ""), condition("dead-letters-expiring", "strict", ""))
+    open_incidents(condition("dead-letters-overdue", "strict", ""), condition("dead-letters-waiting", "strict", ""))
     [entry] = entries()
     assert entry.startswith("Dead letters from strict are overdue")
-    assert entry.endswith("Related: Dead letters from strict will be deleted soon")
+    assert entry.endswith("Related: Dead letters from strict need a decision")
     make_dead_letter(2, subscription_name="second")
     assert entries()[1:] == ["Dead letters need a decision 1 in second"]
 

@@ -150,7 +150,8 @@ def test_a_dry_run_of_each_action_says_what_would_happen(words: list[str], expec
 
 def test_actions_are_on_the_audit_log() -> None:
     one = make_dead_letter(1)
-    assert run_json("discard", "--ids", str(one.pk), *BY) == {"action": "discard", "letters": 1, "left_out": 0}
+    result = run_json("discard", "--ids", str(one.pk), *BY)
+    assert result == {"action": "discard", "letters": 1, "left_out": 0, "quarantined": 0}
     entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).get()
     assert (entry.by, entry.action, entry.note) == ("on-call", "discard", "duplicates of a test")
     assert run_json("reopen", "--ids", str(one.pk), *BY)["letters"] == 1

@@ -122,7 +122,7 @@ def test_a_decision_needs_a_name_a_reason_and_a_time() -> None:
 
 def test_the_alarms_count_undecided_dead_letters_without_quarantined_ones() -> None:
     now = timezone.now()
-    asleep = make_dead_letter(
+    make_dead_letter(
         1,
         subscription_name="a",
         dead_lettered_at=now - timedelta(days=9),
@@ -136,8 +136,8 @@ def test_the_alarms_count_undecided_dead_letters_without_quarantined_ones() -> N
     make_dead_letter(
         3, subscription_name="b", decision="discard", decided_at=now, decided_by="x", note="n", waits_from=None
     )
-    [(name, count, oldest, first)] = counting.count_undecided(now)
-    assert (name, count, oldest, first) == ("a", 1, awake.waits_from, asleep.dead_lettered_at)
+    [(name, count, oldest)] = counting.count_undecided(now)
+    assert (name, count, oldest) == ("a", 1, awake.waits_from)
 
 
 def test_a_restricted_role_can_only_add_to_the_audit_log() -> None:

@@ -28,18 +28,16 @@ def test_the_running_time_is_that_of_counting_hour_by_hour():
         assert downtimes.before(time, length) == NOW + [hour for hour in on if hour < at][-hours] * HOUR
 
 
-def test_dead_letters_get_neither_urgent_nor_overdue_nor_expire_during_a_holiday():
+def test_dead_letters_get_neither_urgent_nor_overdue_during_a_holiday():
     created_at = NOW - 21 * DAY - 10 * MINUTE
-    waiting = [WaitingDeadLetters("mails", 3, created_at, created_at)]
+    waiting = [WaitingDeadLetters("mails", 3, created_at)]
     holiday = Downtimes([(NOW - 21 * DAY, NOW)])
 
     def alarms(now):
         return {found.alarm for found in rules.check_dead_letters(waiting, now, settings, holiday)}
 
     assert alarms(NOW) == {"dead-letters-waiting"}
-    assert alarms(NOW + 13 * DAY) == {
-        f"dead-letters-{name}" for name in ("waiting", "undecided", "overdue", "expiring")
-    }
+    assert alarms(NOW + 13 * DAY) == {f"dead-letters-{name}" for name in ("waiting", "undecided", "overdue")}
 
 
 def test_no_messages_are_expected_while_the_site_is_off():

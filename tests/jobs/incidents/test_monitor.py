@@ -155,7 +155,7 @@ def test_dead_letters_are_incidents_by_subscription(all_beat: None) -> None:
     Incident.objects.all().delete()
     add_dead_letter("old", 13 * DAY)
     monitor.evaluate(database.now())
-    assert ("dead-letters-expiring", "old", "open") in opened()
+    assert ("dead-letters-overdue", "old", "open") in opened()
 
 
 @pytest.mark.slow

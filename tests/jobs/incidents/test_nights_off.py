@@ -6,7 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from jobs import scheduled_jobs
-from jobs.dead_letters import expiry
+from jobs.dead_letters import expiry, services
+from jobs.dead_letters.filters import Selection
 from jobs.incidents import monitor, notifications
 from jobs.incidents.alarms import HealthCheck, condition
 from jobs.lib import database
@@ -120,9 +121,10 @@ def test_dead_letters_and_the_ledger_outlast_a_holiday(home, send, is_noticed):
     drain(["second"])
     with fenced():
         dead_letter_unpublished("strict", NewMessage("thing.happened", "a", {}), ValueError("unreadable"))
+    services.discard(selection=Selection(subscription="strict"), by="alice", note="a test", now=database.now())
     stay_off(21 * DAY, is_noticed=is_noticed)
     assert purge() == (1, 1)
-    removed_at = expiry.removal_time(DeadLetter.objects.get().dead_lettered_at)
+    removed_at = expiry.removal_time(DeadLetter.objects.get().decided_at)
     assert 14 * DAY - MINUTE < removed_at - database.now() < 14 * DAY
     check_after(home, 0)
     stay_on(14 * DAY)

@@ -27,8 +27,6 @@ LIMITS: Any = SimpleNamespace(
     PROCESS_SILENT_AFTER=3 * M,
     DEAD_LETTER_WARN_AFTER=5 * M,
     DEAD_LETTER_PAGE_AFTER=15 * M,
-    DEAD_LETTER_RETENTION=14 * D,
-    DEAD_LETTER_WARN_EXPIRY=2 * D,
     DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS=5,
     ALERT_PROMISE=5 * M,
     ALARM_WARN_SHARE=0.5,
@@ -132,8 +130,7 @@ def test_a_worker_that_died_is_missing_since_its_last_sign_of_life() -> None:
         assert found.since == since
 
 
-W, U, E = "dead-letters-waiting", "dead-letters-undecided", "dead-letters-expiring"
-V = "dead-letters-overdue"
+W, U, V = "dead-letters-waiting", "dead-letters-undecided", "dead-letters-overdue"
 
 
 @pytest.mark.parametrize(
@@ -145,18 +142,17 @@ V = "dead-letters-overdue"
         (15 * M + S, [W, U]),
         (8 * D + 5 * H, [W, U]),  # since the Saturday before last: five business days
         (8 * D + 5 * H + S, [W, U, V]),  # and a second of a Friday
-        (12 * D, [W, U, V]),
-        (12 * D + S, [W, U, V, E]),
+        (30 * D, [W, U, V]),
     ],
 )
-def test_dead_letters_warn_at_five_minutes_page_after_fifteen_and_warn_two_days_before_they_go(
+def test_dead_letters_warn_at_five_minutes_page_after_fifteen_and_are_overdue_after_five_business_days(
     age: timedelta, expected: list[str]
 ) -> None:
-    found = list(rules.check_dead_letters([WaitingDeadLetters("mails", 3, NOW - age, NOW - age)], NOW, LIMITS))
+    found = list(rules.check_dead_letters([WaitingDeadLetters("mails", 3, NOW - age)], NOW, LIMITS))
     assert [c.alarm for c in found] == expected
-    assert [c.severity for c in found] == [{W: "warn", U: "page", V: "page", E: "warn"}[alarm] for alarm in expected]
+    assert [c.severity for c in found] == [{W: "warn", U: "page", V: "page"}[alarm] for alarm in expected]
     assert all(c.subject == "mails" for c in found)
-    assert all("3 dead letters" in c.summary for c in found if c.alarm != E)
+    assert all("3 dead letters" in c.summary for c in found)
 
 
 SUSPECTED = Incident(since=NOW - 2 * M, last_true_at=NOW - S)

@@ -466,7 +466,7 @@ MUTATIONS = [
         "decided dead letters are redriven again",
         "I7",
         redrives.a_dead_letter_is_decided_only_once,
-        edit_source(store, "lock_dead_letters", "undecided=undecided", "undecided=False"),
+        edit_source(store, "lock_dead_letters", "(selection, scope)", "(selection, ActionScope(only_undecided=False))"),
     ),
     Mutation(
         "redrive forgets what it has sent",

@@ -330,9 +330,10 @@ def test_retention_removes_what_is_past_its_time_and_nothing_else(
             cursor.execute(
                 "INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_type, key, body,"
                 " attributes, cause, error_class, reason, traceback, failures, receive_count, published_at,"
-                " dead_lettered_at)"
-                " VALUES ('s', 1, %s, 't', 'k', '{}', '{}', 'permanent', 'E', 'r', '', '[]', 1, now(), %s)",
-                [f"d{days}", now - timedelta(days=days)],
+                " dead_lettered_at, waits_from, decision, decided_by, note, decided_at)"
+                " VALUES ('s', 1, %s, 't', 'k', '{}', '{}', 'permanent', 'E', 'r', '', '[]', 1, now(), %s,"
+                " NULL, 'discard', 'alice', 'a test', %s)",
+                [f"d{days}", now - timedelta(days=30), now - timedelta(days=days)],
             )
     for name in ("ledger-purge", "dead-letter-retention", "message-months"):
         call_command("run_job", name, stdout=StringIO(), stderr=StringIO())

@@ -7,17 +7,24 @@ from typing import Any
 
 import pytest
 from django.core.management import call_command
-from django.db import connection
+from django.db import OperationalError, connection
 from django.utils import timezone
 from structlog.testing import capture_logs
 
+from jobs.dead_letters import services
+from jobs.dead_letters.filters import Selection
 from jobs.errors import BrokenTransactionError, PermanentError
 from jobs.models import DeadLetter, Delivery, TaskRecord
+from jobs.task_list.filters import TaskFilter
+from jobs.task_list.services import RETRY, TaskRequest
 from jobs.tasks import handlers, store
 from jobs.tasks.api import task_finished, task_started
 from jobs.testing import run_pending
+from jobs.worker.error_copies import describe
+from jobs.worker.failures import OutageError
 from jobs.worker.process.draining import drain
 from tests.helpers.jobs.queue import effects, make_visible, rows
+from tests.helpers.jobs.refusals import refusing
 from tests.helpers.jobs.tasks import examples
 from tests.helpers.jobs.tasks.examples import WRITERS, write, write_atomic
 from tests.helpers.jobs.tasks.outcomes import both_kinds, state
@@ -190,3 +197,41 @@ def test_an_error_is_logged_once_with_its_task_and_announced_in_the_context_of_t
     finally:
         task_finished.disconnect(note_signal)
     assert seen == [(event, writer.module_path, "b") for event in ("task.failed", "task.failed", "FAILED")]
+
+
+@both_kinds
+def test_a_full_disk_costs_a_task_no_attempt(writer: Any) -> None:
+    result = writer.enqueue("a")
+    with refusing("test_effect"):
+        for _ in range(3):
+            drain()
+            make_visible()
+    assert Delivery.objects.get().receive_count == 0
+    drain()
+    assert (state(result)[0], effects()) == ("SUCCESSFUL", ["a"])
+
+
+def test_a_full_disk_is_an_outage_also_in_the_copy_that_a_child_sends() -> None:
+    with refusing("test_effect"), pytest.raises(OperationalError) as raised:
+        write.call("a")
+    assert isinstance(describe(raised.value).make_copy(), OutageError)
+
+
+@pytest.mark.slow
+def test_a_quarantined_task_is_retried_only_if_it_is_named() -> None:
+    examples.broken.update("ab")
+    quarantined, _ = write.enqueue("a"), write.enqueue("b")
+    for _ in range(2):
+        drain()
+        make_visible()
+    now = timezone.now()
+    selection = Selection(event_id=quarantined.id)
+    services.quarantine(selection=selection, by="bob", note="asking", wake_at=now + timedelta(days=1), now=now)
+
+    def retry(**filters: Any) -> tuple[int, int]:
+        tasks = TaskFilter(**filters)
+        return RETRY.count(tasks).total(), sum(RETRY.run(TaskRequest(tasks, by="alice", note="fixed")))
+
+    assert retry(status="failed") == (1, 1)
+    assert retry(ids=(quarantined.id,), as_of=now) == (0, 0)
+    assert retry(ids=(quarantined.id,)) == (1, 1)

@@ -13,7 +13,7 @@ from django.utils import timezone
 from jobs.dead_letters import services as dead_letters
 from jobs.dead_letters.filters import Selection
 from jobs.errors import PermanentError
-from jobs.models import DeadLetter
+from jobs.models import DeadLetter, LoggedMessage
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.testing import run_pending
 from pricing.corrections.errors import CorrectionError
@@ -25,6 +25,7 @@ from pricing.models import (
     Correction,
     HeldPrice,
     Listing,
+    MovedPrice,
     PriceHistory,
     Reduction,
     RemovedPrice,
@@ -50,6 +51,7 @@ from tests.helpers.corrections.shops import (
     undo,
     work,
 )
+from tests.helpers.jobs.dead_letters import make_dead_letter
 from tests.helpers.pricing.observed import load_rates
 
 
@@ -450,3 +452,11 @@ def _offer_the_cheapest(name, listing, days_ago):
 def _cheapest_listed(wine_id) -> dict[str, Decimal]:
     rows = Listing.objects.filter(wine=wine_id, price__isnull=False).order_by("-price")
     return {row.merchant_id.removeprefix("mch_"): row.price for row in rows}
+
+
+def test_a_merge_moves_a_dead_lettered_price_that_has_left_the_message_log():
+    sell("x", A, 140)
+    message = LoggedMessage.objects.filter(type="wine.price_changed").get()
+    make_dead_letter(event_id="evt_old", key=message.key, body={**message.body, "event_id": "evt_old"})
+    merge()
+    assert MovedPrice.objects.get(pk="evt_old").wine_id == B

@@ -19,8 +19,10 @@ from pricing.hooks.reparsing import reparse
 from pricing.models import AnyOffer, FeedAnswer, HeldPrice, RawBody
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW, with_app
+from tests.helpers.downtimes import stay_off
 from tests.helpers.feeds.client import observation
 from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant, woo_product
+from tests.helpers.jobs.dead_letters import make_dead_letter
 from tests.helpers.pricing.observed import load_rates, published
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -95,6 +97,30 @@ def test_only_expired_bodies_are_deleted(feed, wine, settings, monkeypatch):
     assert JobRun.objects.get(job="raw-bodies").counts == {"raw bodies removed": 2}
     assert RawBody.objects.count() == 1
     assert AnyOffer.objects.exists()
+
+
+def test_a_body_stays_as_long_as_a_dead_letter_made_from_it(feed, wine):
+    for price in ("150.00", "151.00"):
+        feed.post(observation(price))
+    RawBody.objects.update(received_at=timezone.now() - timedelta(days=500))
+    needed = RawBody.objects.earliest("id")
+    dead_letter = make_dead_letter(1, attributes={raw_requests.ATTRIBUTE: str(needed.pk)})
+    make_dead_letter(2)
+    make_dead_letter(3, attributes={raw_requests.ATTRIBUTE: None})
+    call_command("run_job", "raw-bodies", stdout=StringIO(), stderr=StringIO())
+    assert list(RawBody.objects.all()) == [needed]
+    dead_letter.delete()
+    call_command("run_job", "raw-bodies", stdout=StringIO(), stderr=StringIO())
+    assert not RawBody.objects.exists()
+
+
+@pytest.mark.slow
+def test_a_body_outlasts_a_downtime_in_which_its_messages_wait(feed, wine):
+    feed.post(observation("150.00"))
+    RawBody.objects.update(received_at=timezone.now() - timedelta(days=20))
+    stay_off(timedelta(days=20))
+    call_command("run_job", "raw-bodies", stdout=StringIO(), stderr=StringIO())
+    assert RawBody.objects.exists()
 
 
 @pytest.mark.parametrize(

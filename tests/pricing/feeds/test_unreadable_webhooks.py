@@ -183,8 +183,9 @@ def test_the_admin_shows_it_beside_the_others():
 def test_it_is_kept_as_long_as_any_dead_letter(settings):
     send("woocommerce", b"{", {})
     before = timezone.now() - settings.DEAD_LETTER_RETENTION
-    assert retention.purge_dead_letters(before, batch=10) == 0
     DeadLetter.objects.update(dead_lettered_at=before)
+    assert retention.purge_dead_letters(timezone.now(), batch=10) == 0
+    DeadLetter.objects.update(decision="discard", decided_at=before, decided_by="1", note="a test", waits_from=None)
     assert retention.purge_dead_letters(timezone.now() - settings.DEAD_LETTER_RETENTION, batch=10) == 1
 
 

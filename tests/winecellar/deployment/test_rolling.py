@@ -280,6 +280,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
         "This code does not know the column address_changes of accounts_user. "
+        "This code does not know the column before_redrive of jobs_deadletter. "
         "This code does not know the column sheet_answers of pricing_cataloguesettings. "
         "This code does not know the column short_files of pricing_cataloguesettings. "
         "This code does not know the column changes of pricing_cataloguefile. "

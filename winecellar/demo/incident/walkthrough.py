@@ -137,7 +137,7 @@ class Walkthrough:
         self._print_title("Discard the last ones, which cannot be repaired")
         self._wait_for_redrives()
         done = Redrive.objects.filter(state=Redrive.State.DONE)  # a stopped one also leaves some that can be repaired
-        for redrive in done.filter(dead_letters__waits_from__isnull=False).distinct():
+        for redrive in done.filter(dead_letters__waits_from__lte=timezone.now()).distinct():
             reason = ("--by", ON_CALL, "--note", "current prices are not affected")
             self._run_command("discard", "--redrive", str(redrive.pk), *reason)
         self._run_command("groups")
