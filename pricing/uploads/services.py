@@ -38,6 +38,9 @@ def upload(
         raise DraftError(str(error)) from None
 
     earlier = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=merchant, pk__lt=draft.pk)
+    if same := earlier.filter(sha256=draft.sha256, name=draft.name).first():  # it keeps its answers
+        draft.delete()
+        return same
     is_new |= earlier.filter(preview__adds_merchant=True).exists()
     _begin(draft, {}, {}, adds_merchant=is_new)
     if problem := find_problem(draft):
@@ -62,13 +65,15 @@ def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> Catalogue
     """Returns a draft of the merchant's newest list, with which its answers can be changed. Raises DraftError."""
     current = column_choices.find_current(file)
     asked = (current.preview or {}).get("asked", {})
+    of_same_list = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=file.merchant_id, sha256=current.sha256)
+    if not answers and (begun := of_same_list.filter(pk__gt=current.pk).first()):
+        return begun
     current.settings = None
     with transaction.atomic():
         draft = files.copy(current, as_of=column_choices.time_of_correction(current), now=now, keeps_content=True)
         if draft is None:
             raise DraftError(labels.CONTENT_GONE.format(shop=file.merchant.name))
-        of_same_list = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=file.merchant_id, sha256=draft.sha256)
-        of_same_list.delete()
+        of_same_list.exclude(pk=draft.pk).delete()
     _begin(draft, answers, asked, adds_merchant=False)
     return draft
 
@@ -91,11 +96,13 @@ def publish(draft: CatalogueFile, *, now: datetime) -> bool:
     Returns False if somebody else has changed, published or discarded it meanwhile.
     """
     assert draft.preview is not None
+    later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
+    if later.exclude(status=CatalogueFile.Status.REFUSED).exists():
+        discard(draft)
+        raise DraftError(labels.NEWER_LIST.format(shop=draft.merchant.name))
+
     with transaction.atomic():
         stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant=draft.merchant)
-        later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
-        if later.exclude(status=CatalogueFile.Status.REFUSED).exists():
-            raise DraftError(labels.NEWER_LIST.format(shop=draft.merchant.name))
         unchanged = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
         if not unchanged.update(received_at=now):  # the monitor counts a file's wait from then
             return False

@@ -137,6 +137,12 @@ def test_a_bad_file_gets_a_message_and_leaves_nothing(operator, settings, data, 
     assert (Merchant.objects.count(), CatalogueFile.objects.count()) == (0, 0)
 
 
+def test_the_same_file_again_leads_to_its_preview_with_the_answers(operator):
+    press(upload(operator, PLAIN), "Show offers", **IN_EUROS_WITH_TAX)
+    publish(upload(operator, PLAIN))
+    assert (len(offers()), CatalogueFile.objects.count()) == (2, 1)
+
+
 def test_a_bad_file_leaves_the_earlier_preview(operator):
     preview = upload(operator, CLEAR)
     upload(operator, b"%PDF-1.7\n\x00\x01")
