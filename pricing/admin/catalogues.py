@@ -20,6 +20,7 @@ from django.utils import timezone
 from jobs.admin.base import ReadOnlyAdmin, redirect_to_record
 from pricing import labels
 from pricing.admin.catalogue_columns import choose_columns
+from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import files, importer, missing_rows, report, row_source, sheet_summaries
 from pricing.feeds.raw_requests import mask_secrets
 from pricing.models import CatalogueFile, CatalogueSettings
@@ -180,7 +181,7 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
 
 
 @admin.register(CatalogueSettings)
-class CatalogueSettingsAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class CatalogueSettingsAdmin(EditingAdmin):
     form = SettingsForm
     list_display = ("merchant", "format", "absent", "smallest_share", "rows", "as_of")
     list_select_related = ("merchant",)

@@ -22,6 +22,7 @@ from django.views.decorators.http import require_POST
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
 from pricing import labels
+from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
 from pricing.listings.identifying import wines
@@ -86,7 +87,7 @@ def _explain_refusal(request: HttpRequest, deleted: Any, counts: Any, lacking: s
 
 
 @admin.register(Merchant)
-class MerchantAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class MerchantAdmin(EditingAdmin):
     form = MerchantForm
     list_display = ("name", "id", "website", "country")
     search_fields = ("id", "name")
@@ -131,7 +132,7 @@ class WineForm(forms.ModelForm):  # type: ignore[type-arg]
 
 
 @admin.register(Wine)
-class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class WineAdmin(EditingAdmin):
     form = WineForm
     list_display = ("name", "vintage", "producer", "size_ml", "country", "region", "retired_at")
     list_filter = ("colour", "country", "visibility")

@@ -23,6 +23,7 @@ from django.http import HttpRequest
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin
+from pricing.admin.editing import EditingAdmin
 from winecellar.accounts import callbacks, mailboxes, services
 from winecellar.accounts.models import BlockedMailbox, User
 from winecellar.accounts.personal_data import erase_account
@@ -76,7 +77,7 @@ class PersonPasswordForm(AdminPasswordChangeForm):  # type: ignore[type-arg]
 
 
 @admin.register(User)
-class PersonAdmin(UserAdmin):  # type: ignore[type-arg]
+class PersonAdmin(EditingAdmin, UserAdmin):  # type: ignore[type-arg]
     form = PersonChangeForm
     add_form = PersonCreationForm
     change_password_form = PersonPasswordForm
@@ -136,7 +137,7 @@ admin.site.unregister(Authenticator)
 
 
 @admin.register(Group)
-class RightsGroupAdmin(GroupAdmin):
+class RightsGroupAdmin(EditingAdmin, GroupAdmin):
     """Only superusers add, change or delete a group, since it gives its members rights."""
 
     def has_add_permission(self, request: HttpRequest) -> bool:
