@@ -87,6 +87,8 @@ def purchase(kind: str, state: PurchaseState) -> str:
         shipping=RICH,
         ship_to=f"{LONG}\n{LONG}",
         tracking=LONG,
+        refunded=RICH * 12,
+        last_refund=RICH * 11,
     )
     return html_of(purchases_emails.compose(email))
 

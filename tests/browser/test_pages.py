@@ -57,6 +57,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     preview = page.url.rpartition("/")[2]
     stock = site.ask("SELECT min(id) FROM purchases_stockitem WHERE on_hand > 2")
     purchase = buys(page, site, stock)
+    reference = site.ask("SELECT reference FROM purchases_purchase WHERE id = %s", purchase)
     invitation = invites(page)
     photo = photographs(page)
     context.close()
@@ -78,7 +79,8 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
         "stock": stock,
         "sold_wine": site.ask("SELECT wine_id FROM purchases_stockitem WHERE id = %s", stock),
         "purchase": purchase,
-        "shipping": SHIPPING.sign(site.ask("SELECT reference FROM purchases_purchase WHERE id = %s", purchase)),
+        "shipping": SHIPPING.sign(reference),
+        "reference": reference,
         "digest": a_digest(site, dana),
         "pending": a_visitors_alert(site),
         "one_bottle": a_pasted_page(site, dana, markup.offer()),
@@ -137,7 +139,7 @@ def buys(page: Page, site: Site, stock: int) -> int:
     page.get_by_role("link", name="2", exact=True).click()
     page.get_by_role("button", name="Add card").click()
     page.get_by_role("button", name="A card that works").click()
-    page.wait_for_url(f"**/buy/{stock}?quantity=2&form=*")
+    page.wait_for_url(f"**/buy/{stock}?quantity=2")
     page.get_by_label("I am old enough").check()
     page.get_by_role("button", name="Pay ").click()
     page.wait_for_url("**/purchases/*")

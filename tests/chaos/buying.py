@@ -24,7 +24,9 @@ Answer = tuple[HTTPResponse, bytes]
 BUYERS = 4
 MOST = 3  # bottles at once
 DELIVERED = 0.4  # the share of steps with a delivery
-FIELD = 'name="{}" value="([^"]*)"'
+FIELD = 'name="{}"(?: value="([^"]*)")?'
+ORDER_AGAIN = re.compile(r'href="/buy/\d+\?after=(\w+)[^"]*">Place another order')
+OPEN_ORDER = "Your open order of this wine"
 NONE_LEFT = "Sold out."
 REFERENCE = re.compile(rb"pur_[0-9a-f]{20}")
 REFUSED = re.compile(r'role="alert">([^<]*)<')
@@ -39,12 +41,14 @@ class Form:
     currency: str
     quantity: str
     ship_to: str
+    card: str
+    after: str
 
 
 def read(page: str) -> Form | None:
     """Parses the form of a page. Returns None if nothing can be bought there."""
     found = [re.search(FIELD.format(field.name), page) for field in fields(Form)]
-    return Form(*(match[1] for match in found)) if all(found) else None
+    return Form(*(match[1] or "" for match in found)) if all(found) else None
 
 
 class Buyer(Client):
@@ -66,15 +70,17 @@ class Buyer(Client):
             self.buy(user, item, form)
         self.site.close()
 
-    def look(self, user: int, item: int, quantity: int) -> Form | None:
+    def look(self, user: int, item: int, quantity: int, after: str = "") -> Form | None:
         """Opens the page and returns its form, if there is one. It has fewer bottles if fewer are left."""
-        response = self._ask("GET", user, f"{item}?quantity={quantity}")
+        response = self._ask("GET", user, f"{item}?quantity={quantity}&after={after}")
         if isinstance(response, str) or response[0].status in NOT_NOW:
             return None
         answer, body = response
         page = html.unescape(body.decode())
+        if again := ORDER_AGAIN.search(page):
+            return self.look(user, item, quantity, again[1])
         form = read(page)
-        if answer.status != 302 and form is None and NONE_LEFT not in page:
+        if answer.status != 302 and form is None and NONE_LEFT not in page and OPEN_ORDER not in page:
             why = f"{answer.status} {page[:200]}"
             self.history.note(self.name, "look at stock", "fail", str(item), user=user, why=why)
         return form
@@ -90,16 +96,22 @@ class Buyer(Client):
                 return
 
     def deliver(self, user: int, purchase: int) -> None:
-        """The merchant ships an order, its buyer cancels it, and says that it arrived, in any order.
+        """In any order, the merchant ships or accepts a cancellation, and the buyer cancels, receives or undoes that.
 
         Whether anybody gets an answer does not matter: the checks compare what became of the order.
         """
         response = self._send("GET", user, f"/purchases/{purchase}")
         found = None if isinstance(response, str) else REFERENCE.search(response[1])
         key = SIGNER.sign(found[0].decode()) if found else "forged"
-        steps = [f"/ship/{key}", f"/purchases/{purchase}/cancel", f"/purchases/{purchase}/arrived"]
-        for path in self.source.sample(steps, self.source.randint(1, 3)):
-            self._send("POST", user, path, urlencode({"tracking": "1Z999", "csrfmiddlewaretoken": CSRF}).encode())
+        steps = [
+            (f"/ship/{key}", {"tracking": "1Z999"}),
+            (f"/purchases/{purchase}/cancel", {}),
+            (f"/purchases/{purchase}/arrived", {"is_sure": "yes"}),
+            (f"/purchases/{purchase}/not-arrived", {}),
+        ]
+        chosen = self.source.sample(steps, self.source.randint(1, len(steps)))
+        for path, values in [*chosen, (f"/ship/{key}", {"act": "cancel"})]:
+            self._send("POST", user, path, urlencode({**values, "csrfmiddlewaretoken": CSRF}).encode())
 
     def _answered(self, user: int, token: str, response: Answer | str) -> bool:
         """Records a response. Returns whether it is conclusive."""

@@ -53,7 +53,10 @@ SELECT m.kind, p.reference, m.amount, m.currency FROM purchases_money m JOIN pur
 """
 SALES_MAILS = """
 SELECT p.reference, m.kind, m.state, m.nonce
-FROM purchases_purchasemail m JOIN purchases_purchase p ON p.id = purchase_id
+FROM (
+    SELECT id, purchase_id, kind, state, nonce FROM purchases_purchasemail
+    UNION ALL SELECT id, purchase_id, kind, replace(state, 'queued', 'replaced'), nonce FROM chaos_replaced_mail
+) m JOIN purchases_purchase p ON p.id = purchase_id ORDER BY m.id
 """
 DECISIONS = "SELECT by, (details->>'purchase_id')::bigint, action FROM jobs_audit WHERE action LIKE 'purchase-%'"
 

@@ -31,6 +31,11 @@ CREATE TABLE chaos_key (key text PRIMARY KEY, seq bigint NOT NULL DEFAULT 0) WIT
 CREATE TABLE chaos_effect (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, event_id text NOT NULL,
     key text NOT NULL, seq bigint, message_id bigint, receive_count int NOT NULL);
 INSERT INTO chaos_key (key) SELECT 'key-' || lpad(n::text, 3, '0') FROM generate_series(1, %s) n;
+-- A purchase keeps only its latest email of each kind, and the checks need to know the earlier ones.
+CREATE TABLE chaos_replaced_mail (LIKE purchases_purchasemail);
+CREATE FUNCTION chaos_keep_mail() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+    AS 'BEGIN INSERT INTO chaos_replaced_mail SELECT OLD.*; RETURN NULL; END';
+CREATE TRIGGER chaos_keep_mail AFTER DELETE ON purchases_purchasemail FOR EACH ROW EXECUTE FUNCTION chaos_keep_mail();
 """
 
 

@@ -21,6 +21,7 @@ ENDED = {"completed", "released", "refunded", "resolved"}
 GOOD_REASONS = re.compile(
     r"This wine has just sold out|Only \d+ bottles? (is|are) left|Some of your orders are not paid yet"
     r"|The total has changed"  # merchants send new prices all the time
+    r"|You have already ordered this wine"  # several buyers use one account
 )
 ERASED_REASONS = re.compile(r"Add a card first|Please confirm your email address first")
 # The states of a purchase in which each kind of email is true. A bank may return a refund after its email.
@@ -28,8 +29,9 @@ NOT_SOLD = {"refunded", "refund_unclear", "refunding", "resolved"}
 TRUE_IN = {
     **{"bought": SOLD, "sold": SOLD, "shipped": SOLD, "refunded": NOT_SOLD, "canceled": NOT_SOLD},
     **{"failed": {"released"}, "held": SOLD, "resumed": SOLD, "chargeback": SOLD},
+    **{"requested": SOLD, "unrefunded": NOT_SOLD, "credited": NOT_SOLD},
 }
-BEFORE_CANCELING = ("bought", "sold", "held", "resumed")
+BEFORE_CANCELING = ("bought", "sold", "held", "resumed", "requested")
 # The sign of each kind of movement: for what the buyer has paid, and for what the merchant holds.
 SIGN = {"charge": 1, "refund": -1, "returned": 1, "chargeback": -1, "reinstated": 1}
 MERCHANT_SIGN = {"transfer": 1, "reversal": -1, "commission": -1, "rebate": 1}

@@ -34,6 +34,7 @@ from tests.helpers.purchases.cast import (
     at_once,
     buy,
     buyer,
+    cancel_and_accept,
     check_books,
     connect,
     later,
@@ -189,7 +190,7 @@ def test_a_paid_purchase_that_is_canceled_dies_at_every_point(provider: PaymentS
 
     def cancel() -> None:
         with suppress(PurchaseRefusedError):  # it is canceled already
-            services.cancel_order(buyer=alice, purchase_id=purchase.pk, now=timezone.now())
+            cancel_and_accept(purchase)
 
     def cancel_and_work() -> None:
         cancel()
@@ -242,7 +243,7 @@ def test_an_arrival_dies_at_every_point(provider: PaymentServer) -> None:
     client.force_login(alice)
 
     def arrive() -> None:
-        client.post(f"/purchases/{purchase.pk}/arrived")
+        client.post(f"/purchases/{purchase.pk}/arrived", {"is_sure": "yes"})
 
     def moved(where: str = "") -> bool:
         purchase.refresh_from_db()
@@ -388,7 +389,7 @@ def test_whatever_the_provider_does_both_ledgers_agree_in_the_end(provider: Paym
             services.confirm_shipping(reference=purchase.reference, tracking="", now=timezone.now())
         if purchase and dice.random() < 0.3:
             with suppress(PurchaseRefusedError):
-                services.cancel_order(buyer=user, purchase_id=purchase.pk, now=timezone.now())
+                cancel_and_accept(purchase)
         if purchase and dice.random() < 0.4:
             dispute(provider, purchase, dice.choice(["needs_response", "warning_needs_response"]))
         upkeep_now()

@@ -23,6 +23,7 @@ from jobs.admin.base import ReadOnlyAdmin
 from jobs.dead_letters.selectors import usernames
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
+from pricing.admin.editing import EditingAdmin, EditingForm
 from pricing.currencies.price_field import LONGEST_TEXT, read_typed_price
 from pricing.listings.services import expect_changes
 from winecellar.purchases import labels, services, stock_counts
@@ -40,8 +41,8 @@ from winecellar.purchases.models import (
     Seller,
     StockItem,
 )
-from winecellar.purchases.selectors import get_item, is_selling
-from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError, PurchaseState
+from winecellar.purchases.selectors import PurchaseStatus, get_item, is_selling, status_label
+from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError
 
 RUNBOOK = "docs/runbooks/purchases.md"
 
@@ -73,6 +74,19 @@ ACTIONS = {
         ),
     )
 }
+# In their place, for an order that its buyer wants to cancel.
+ANSWERS_FOR_MERCHANT = {
+    Event.COMPENSATE: PurchaseAction(
+        Event.COMPENSATE, "Cancel and refund", "The merchant has not shipped the order: refund the buyer."
+    ),
+    Event.RESOLVE: PurchaseAction(
+        Event.RESOLVE, "Mark as shipped", "The merchant has shipped the order, so it stands. We email the buyer."
+    ),
+}
+
+
+def _adapt(action: PurchaseAction, purchase: Purchase) -> PurchaseAction:
+    return ANSWERS_FOR_MERCHANT.get(action.event, action) if purchase.awaits_cancellation else action
 
 
 class PurchaseStateFilter(admin.SimpleListFilter):
@@ -107,11 +121,17 @@ class ReasonForm(forms.Form):
     note = forms.CharField(label="Reason", max_length=500, widget=forms.Textarea(attrs={"rows": 3, "cols": 60}))
 
 
+class CancelSaleForm(ReasonForm):
+    is_undeliverable = forms.BooleanField(
+        label="The merchant can’t deliver, so these bottles don’t go back on sale", required=False
+    )
+
+
 @admin.register(Purchase)
 class PurchaseAdmin(ReadOnlyAdmin):
     list_display = (
         "reference",
-        "state",
+        "status",
         "age",
         "wine_name",
         "merchant_name",
@@ -122,6 +142,10 @@ class PurchaseAdmin(ReadOnlyAdmin):
     )
     list_filter = (PurchaseStateFilter, "state")
     search_fields = ("=reference", "=intent_id", "=buyer__email", "=item__merchant__id")
+
+    @admin.display(ordering="state")
+    def status(self, purchase: Purchase) -> str:
+        return status_label(purchase)
 
     @admin.display(description="in this state for", ordering="changed_at")
     def age(self, purchase: Purchase) -> str:
@@ -146,8 +170,9 @@ class PurchaseAdmin(ReadOnlyAdmin):
     ) -> HttpResponse:
         """Shows a purchase with its log, money, emails and disputes."""
         purchase = self._get_purchase(request, object_id)
-        entries = Entry.objects.filter(purchase=purchase)
+        entries = list(Entry.objects.filter(purchase=purchase))
         names = usernames([entry.by for entry in entries])
+        allowed = [action for action in ACTIONS.values() if request.user.has_perm(action.permission)]
         return self._render(
             request,
             "detail",
@@ -156,9 +181,10 @@ class PurchaseAdmin(ReadOnlyAdmin):
             money=Money.objects.filter(purchase=purchase),
             emails=PurchaseMail.objects.filter(purchase=purchase),
             disputes=Dispute.objects.filter(purchase=purchase),
-            actions=[action for action in ACTIONS.values() if request.user.has_perm(action.permission)],
-            description=labels.DISPUTE_STATES.get(purchase.dispute)
-            or labels.DESCRIPTIONS[PurchaseState(purchase.state)],
+            actions=[_adapt(action, purchase) for action in allowed if services.can_intervene(purchase, action.event)],
+            label=status_label(purchase),
+            canceled_by=PurchaseStatus(purchase, entries, []).canceled_by,
+            dispute_note=labels.DISPUTE_STATES.get(purchase.dispute, ""),
             needs_operator=purchase.state in NEEDS_OPERATOR,
             keys=[f"{purchase.reference}-{step}" for step in ("open", "confirm", "refund-1")],
         )
@@ -171,7 +197,8 @@ class PurchaseAdmin(ReadOnlyAdmin):
             raise Http404
         if not request.user.has_perm(action.permission):
             raise PermissionDenied
-        form = ReasonForm(request.POST or None)
+        cancels_sale = action.event is Event.COMPENSATE and purchase.is_bought
+        form = (CancelSaleForm if cancels_sale else ReasonForm)(request.POST or None)
         if request.method == "POST" and form.is_valid():
             try:
                 services.intervene(
@@ -179,6 +206,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
                     event=action.event,
                     by=str(request.user.pk),
                     note=form.cleaned_data["note"],
+                    is_undeliverable=form.cleaned_data.get("is_undeliverable", False),
                     now=timezone.now(),
                 )
             except PurchaseRefusedError as error:
@@ -186,7 +214,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
             else:
                 messages.success(request, labels.ACTION_DONE[action.event].format(reference=purchase.reference))
                 return redirect("admin:purchases_purchase_change", pk)
-        return self._render(request, "action", purchase, action=action, form=form)
+        return self._render(request, "action", purchase, action=_adapt(action, purchase), form=form)
 
     def _get_purchase(self, request: HttpRequest, object_id: str) -> Purchase:
         if not self.has_view_permission(request):
@@ -213,7 +241,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
 
 
 @admin.register(LostPayment)
-class LostPaymentAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class LostPaymentAdmin(EditingAdmin):
     list_display = ("reference", "description", "amount", "currency", "is_charged", "resolution")
     list_filter = ("is_charged",)
     search_fields = ("=reference", "=intent_id")
@@ -226,11 +254,9 @@ class LostPaymentAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     def has_delete_permission(self, request: HttpRequest, obj: LostPayment | None = None) -> bool:
         return False
 
-    def save_model(self, request: HttpRequest, obj: LostPayment, form: Any, change: bool) -> None:
-        obj.save(update_fields=["resolution"])
 
-
-class StockForm(forms.ModelForm):  # type: ignore[type-arg]
+class StockForm(EditingForm):
+    edited_together = frozenset({"price", "currency"})
     price = forms.CharField(max_length=LONGEST_TEXT, help_text=StockItem._meta.get_field("price").help_text)
 
     def __init__(self, *args: Any, **options: Any) -> None:
@@ -251,7 +277,7 @@ class StockForm(forms.ModelForm):  # type: ignore[type-arg]
 
 
 @admin.register(StockItem)
-class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class StockItemAdmin(EditingAdmin):
     form = StockForm
     list_display = ("wine", "merchant", "on_hand", "reserved", "price", "currency", "counted", "changed_at")
     list_filter = ("merchant",)
@@ -270,11 +296,11 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return False  # purchases refer to it; set the bottles on hand to 0 instead
 
     def save_model(self, request: HttpRequest, obj: StockItem, form: Any, change: bool) -> None:
-        """Saves under the item's lock, so that reservations made since the page was loaded are kept."""
+        """Saves under the item's lock, so that reservations and sales since the page was loaded are kept."""
         saved = stock_counts.set_stock(
             merchant=obj.merchant,
             wine=obj.wine,
-            on_hand=obj.on_hand,
+            on_hand=obj.on_hand if not change or "on_hand" in form.changed_data else None,
             price=obj.price,
             currency=obj.currency,
             now=timezone.now(),
@@ -284,13 +310,19 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
             messages.warning(request, labels.NOT_FOR_SALE)
 
 
-class SellerForm(forms.ModelForm):  # type: ignore[type-arg]
+class SellerForm(EditingForm):
+    seen_pause = forms.CharField(required=False, widget=forms.HiddenInput)
+
+    def __init__(self, *args: Any, **options: Any) -> None:
+        super().__init__(*args, **options)
+        self.initial["seen_pause"] = self.instance.paused_because
+
     def clean_shipping_rates(self) -> str:
         return standardize_rates(self.cleaned_data["shipping_rates"])
 
 
 @admin.register(Seller)
-class SellerAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+class SellerAdmin(EditingAdmin):
     form = SellerForm
     list_display = ("merchant", "orders_to", "stripe_account", "paused_because")
     list_select_related = ("merchant",)
@@ -298,14 +330,17 @@ class SellerAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     autocomplete_fields = ("merchant",)
 
     def get_readonly_fields(self, request: HttpRequest, obj: Seller | None = None) -> tuple[str, ...]:
-        return ("paused_because",) if obj and obj.paused_because else ()
+        if obj is None:
+            return ()
+        return ("merchant", "paused_because") if obj.paused_because else ("merchant",)
 
     def save_model(self, request: HttpRequest, obj: Seller, form: Any, change: bool) -> None:
-        """Ends a pause. Treats the merchant's next price list as new if the stock comes from the feeds from now on."""
+        """Ends a pause that the page showed, and treats the next price list as new if feeds now set the stock."""
+        if obj.paused_because and obj.paused_because.split() != request.POST.get("seen_pause", "").split():
+            messages.warning(request, labels.PAUSED_MEANWHILE.format(reason=obj.paused_because))
         # Locks purchases before the seller, as workers do.
-        if unsent := services.resume_selling(seller=obj, now=timezone.now()):
+        elif unsent := services.resume_selling(seller=obj, now=timezone.now()):
             messages.info(request, labels.ORDERS_SENT_AGAIN.format(orders=count_of(unsent, "order")))
-        obj.paused_because = ""
         super().save_model(request, obj, form, change)
         if obj.stock_from_feed and (not change or "stock_from_feed" in form.changed_data):
             expect_changes(obj.merchant)

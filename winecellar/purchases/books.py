@@ -27,8 +27,14 @@ def has_new_refund(purchase: Purchase, status: PaymentStatus) -> bool:
     return any(each.state == "made" and not _is_recorded(purchase, each.refund_id) for each in status.refunds)
 
 
-def _is_recorded(purchase: Purchase, refund_id: str) -> bool:
-    return Money.objects.filter(purchase=purchase, kind=Money.Kind.REFUND, provider_id=refund_id).exists()
+def has_newly_returned_refund(purchase: Purchase, status: PaymentStatus) -> bool:
+    """Returns whether a refund that we have booked has failed since, as it can weeks later."""
+    returned = [each for each in movements(purchase, status) if each.kind == Money.Kind.RETURNED]
+    return any(not _is_recorded(purchase, each.provider_id, Money.Kind.RETURNED) for each in returned)
+
+
+def _is_recorded(purchase: Purchase, refund_id: str, kind: Money.Kind = Money.Kind.REFUND) -> bool:
+    return Money.objects.filter(purchase=purchase, kind=kind, provider_id=refund_id).exists()
 
 
 def save_disputes(purchase: Purchase, disputes: Sequence[DisputeStatus]) -> bool:

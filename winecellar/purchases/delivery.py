@@ -19,6 +19,17 @@ from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import smallest_amount
 
 POSTCODE_LAST = frozenset({"AU", "CA", "GB", "HK", "IE", "IN", "NZ", "SG", "US", "ZA"})
+# The countries whose carriers need each part of an address, according to Google's address data (libaddressinput).
+NEEDED_IN = {
+    "postcode": (
+        "AS AT AU AX BE BL BR CA CH CN CZ DE DK EE ES FI FK FM FR GB GF GG GL GP GR GS GU HU IM IN IO IT JE JP KR LI LT"
+        " LU LV MF MH MP MQ MX MY NC NL NO NZ PF PL PM PN PR PT PW RE RO RU SE SG SH SJ SK SM TC TR TW UA US VI WF YT"
+        " ZA"
+    ),
+    "region": (
+        "AE AS AU BR CA CN CO CR ES FM HK HN ID IN IQ IT JM JP KN KR KY MH MP MX NR PF PG PW RU SO SV TW UM US VE VI"
+    ),
+}
 ELSEWHERE = "*"
 _RATE = re.compile(r"(\*|[A-Z]{2}(?:[ ,]+[A-Z]{2})*) *: *([0-9]{1,7}(?:\.[0-9]{1,2})?) *([A-Z]{3})")
 
@@ -43,6 +54,12 @@ def format_address(address: Mapping[str, str]) -> str:
     phone = f"Phone: {address['phone']}" if address["phone"] else ""
     lines = (address["name"], address["street"], address["details"], place, COUNTRIES[address["country"]], phone)
     return "\n".join(line.strip() for line in lines if line)
+
+
+def find_missing_parts(address: Mapping[str, str]) -> list[str]:
+    """Returns the names of the parts that an address needs in its country, and lacks."""
+    needed = [part for part, countries in NEEDED_IN.items() if address.get("country") in countries.split()]
+    return [part for part in needed if not address.get(part)]
 
 
 def one_line(address: str) -> str:

@@ -14,7 +14,7 @@ from typing import Any
 
 from django.conf import settings
 from django.core.mail import EmailMultiAlternatives
-from django.db.models import Case, F, OuterRef, Subquery, Sum, When
+from django.db.models import Exists, F, OuterRef, QuerySet, Subquery, Sum
 from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
@@ -29,7 +29,7 @@ from jobs.messages import Message
 from pricing.regions.formats import choose_region, written_for
 from security.signed_links import LinkSigner
 from winecellar.purchases import labels
-from winecellar.purchases.models import Money, Purchase, PurchaseMail, order_url
+from winecellar.purchases.models import Entry, Money, Purchase, PurchaseMail, order_url
 from winecellar.purchases.state_machine import CHARGE, RESERVES, SOLD, DisputeState, Event, PurchaseState
 from winecellar.purchases.transitions import StepResult, apply, lock_statement, pause_seller, read_rows
 from winecellar.templatetags.cellar import bottle_count, in_money
@@ -44,6 +44,8 @@ AFTER_SALE = {PurchaseState.REFUNDING, PurchaseState.REFUNDED, PurchaseState.REF
 # The states of a purchase in which each email is true.
 TRUE_IN: dict[Kind, Set[PurchaseState]] = {
     **dict.fromkeys((Kind.BOUGHT, Kind.SOLD, Kind.SHIPPED, Kind.TRACKING, Kind.HELD, Kind.RESUMED), SOLD),
+    Kind.REQUESTED: SOLD,
+    Kind.UNREFUNDED: SOLD | {PurchaseState.REFUND_UNCLEAR},
     Kind.CONFIRM: RESERVES,
     Kind.FAILED: {PurchaseState.RELEASED},
     Kind.CREDITED: set(PurchaseState) - {PurchaseState.REFUNDED},  # which has an email of its own
@@ -53,7 +55,7 @@ TRUE_IN: dict[Kind, Set[PurchaseState]] = {
     Kind.REPAID: AFTER_SALE,
 }
 TRUE_IN_DISPUTE = {Kind.HELD: DisputeState.OPEN, Kind.RESUMED: DisputeState.NONE, Kind.CHARGEBACK: DisputeState.LOST}
-TO_MERCHANT = (Kind.SOLD, Kind.CANCELED, Kind.HELD, Kind.RESUMED, Kind.CHARGEBACK, Kind.REPAID)
+TO_MERCHANT = (Kind.SOLD, Kind.CANCELED, Kind.HELD, Kind.RESUMED, Kind.CHARGEBACK, Kind.REPAID, Kind.REQUESTED)
 # Signs the link in the merchant's email. It has no timestamp, so that each attempt has the same bytes.
 SIGNER = LinkSigner("purchases.shipping")
 # Locks the purchases first, as all writers do. So of two workers that finish a purchase's last two emails at the same
@@ -98,17 +100,36 @@ class PurchaseEmail:
     dispute: str = ""
     is_transferred: bool = False  # whether the money goes to the merchant's connected account
     commission: Decimal = Decimal(0)
-    refunded: Decimal | None = None
+    refunded: Decimal = Decimal(0)  # all refunds that have not failed
+    last_refund: Decimal = Decimal(0)  # the latest of those
+    last_failed_refund: Decimal = Decimal(0)
     buyer_region: str = ""
     product_id: str = ""
     product_title: str = ""
     is_shipped: bool = False
+    is_cancellation_requested: bool = False
+    is_undeliverable: bool = False
+
+    @property
+    def refund(self) -> Decimal:
+        """Returns the amount that an email about a refund reports as paid back, or as having failed."""
+        left = self.amount - self.refunded
+        if self.kind == Kind.UNREFUNDED:
+            return self.last_failed_refund if self.state in SOLD else left
+        if self.kind == Kind.REFUNDED and left > 0:  # the buyer's bank took it back
+            return left
+        return self.last_refund
 
     @property
     def is_true(self) -> bool:
         kind = Kind(self.kind)
-        has_amount = kind is not Kind.CREDITED or bool(self.refunded)
-        return has_amount and self.state in TRUE_IN[kind] and self.dispute == TRUE_IN_DISPUTE.get(kind, self.dispute)
+        if kind in (Kind.CREDITED, Kind.UNREFUNDED) and self.refund <= 0:
+            return False
+        if kind is Kind.REQUESTED and self.is_shipped:
+            return False
+        if kind is Kind.RESUMED and self.is_cancellation_requested:
+            return False
+        return self.state in TRUE_IN[kind] and self.dispute == TRUE_IN_DISPUTE.get(kind, self.dispute)
 
     @property
     def message_name(self) -> str:
@@ -132,17 +153,28 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
 
 def _load_queued(ids: Sequence[int]) -> dict[int, PurchaseEmail]:
     """Makes 1 query, so that a purchase's state and its refunds are of the same moment."""
-    refunds = Money.objects.filter(purchase=OuterRef("purchase"), kind__in=[Money.Kind.REFUND, Money.Kind.RETURNED])
-    paid_back = Case(When(kind=Money.Kind.REFUND, then="amount"), default=-F("amount"))
+    money = Money.objects.filter(purchase=OuterRef("purchase"))
+    failed = money.filter(kind=Money.Kind.RETURNED)
+    has_failed = Exists(failed.filter(provider_id=OuterRef("provider_id")))
+    refunds = money.filter(~has_failed, kind=Money.Kind.REFUND)
     queued = PurchaseMail.objects.filter(pk__in=ids, state=PurchaseMail.State.QUEUED)
     mails = with_owner(queued, "purchase__buyer").annotate(
         orders_to=F("purchase__item__merchant__seller__orders_to"),
-        refunded=Subquery(refunds.values("purchase").annotate(total=Sum(paid_back)).values("total")),
+        refunded=Subquery(refunds.values("purchase").annotate(total=Sum("amount")).values("total")),
+        last_refund=_sum_latest(refunds),
+        last_failed_refund=_sum_latest(failed),
+        is_undeliverable=Exists(Entry.objects.filter(purchase=OuterRef("purchase"), kind=Entry.Kind.UNDELIVERABLE)),
     )
-    return {mail.pk: _describe(mail, merchant_email=mail.orders_to or "", refunded=mail.refunded) for mail in mails}
+    return {mail.pk: _describe(mail) for mail in mails}
 
 
-def _describe(mail: PurchaseMail, *, merchant_email: str, refunded: Decimal | None) -> PurchaseEmail:
+def _sum_latest(money: QuerySet[Money]) -> Subquery:
+    """Adds up the rows that were booked last, which one email reports together."""
+    return Subquery(money.values("at").annotate(total=Sum("amount")).order_by("-at").values("total")[:1])
+
+
+def _describe(mail: Any) -> PurchaseEmail:
+    """Converts a PurchaseMail with the annotations of `_load_queued`."""
     purchase = mail.purchase
     buyer = purchase.buyer
     return PurchaseEmail(
@@ -169,8 +201,12 @@ def _describe(mail: PurchaseMail, *, merchant_email: str, refunded: Decimal | No
         tracking=purchase.tracking,
         is_shipped=purchase.is_shipped,
         is_transferred=bool(purchase.seller_account),
-        refunded=refunded if mail.kind == Kind.CREDITED else None,
-        merchant_email=merchant_email,
+        is_cancellation_requested=purchase.doubt == Purchase.Doubt.REQUESTED,
+        is_undeliverable=mail.is_undeliverable,
+        refunded=mail.refunded or Decimal(0),
+        last_refund=mail.last_refund or Decimal(0),
+        last_failed_refund=mail.last_failed_refund or Decimal(0),
+        merchant_email=mail.orders_to or "",
         buyer_email=buyer.email if buyer else "",
         buyer_contact=buyer.email if buyer else purchase.buyer_email,
         buyer_region=choose_region(buyer.region, buyer.time_zone, buyer.country) if buyer else "",
@@ -212,7 +248,8 @@ def compose(email: PurchaseEmail) -> EmailMultiAlternatives | None:
 def _compose(email: PurchaseEmail, kind: Kind, to: str) -> EmailMultiAlternatives:
     bottles = bottle_count(email.quantity)
     total = in_money(email.amount, email.currency)
-    refunded = in_money(email.refunded, email.currency) if email.refunded else ""
+    refund = in_money(email.refund, email.currency)
+    earlier_refunds = email.amount - email.refund if kind is Kind.REFUNDED else None
     context: dict[str, Any] = {
         "kind": kind.value,
         "purchase": email,
@@ -222,6 +259,8 @@ def _compose(email: PurchaseEmail, kind: Kind, to: str) -> EmailMultiAlternative
         "unit": in_money(email.unit_price, email.currency),
         "shipping": in_money(email.shipping, email.currency) if email.shipping else "",
         "total": total,
+        "refund": refund,
+        "earlier_refunds": in_money(earlier_refunds, email.currency) if earlier_refunds else "",
         "residue": CHARGE.residue,
         "url": order_url(email.reference),
         "ship_url": settings.SITE_URL + reverse("ship-order", args=[SIGNER.sign(email.reference)]),
@@ -231,10 +270,13 @@ def _compose(email: PurchaseEmail, kind: Kind, to: str) -> EmailMultiAlternative
     text_template, html_template = f"{kind.value}.txt", "purchase.html"
     if kind in labels.NOTICES:
         text_template, html_template = "notice.txt", "notice.html"
-        context |= _notice(email, total=total, refunded=refunded)
+        context |= _notice(email, total=total, refund=refund)
         context["url"] = context["ship_url" if kind in TO_MERCHANT else "url"]
     wine = " ".join(email.wine_name.split())  # a line break would end the header
-    subject = labels.EMAIL_SUBJECTS[kind].format(bottles=bottles, wine=wine, total=total, refunded=refunded)
+    subject = labels.EMAIL_SUBJECTS[kind]
+    if kind is Kind.TRACKING and not email.tracking:
+        subject = labels.TRACKING_REMOVED_SUBJECT
+    subject = subject.format(bottles=bottles, wine=wine, total=total, refund=refund)
     return assemble_email(
         message_id=stable_message_id(email.message_name),
         to=[to],
@@ -245,11 +287,15 @@ def _compose(email: PurchaseEmail, kind: Kind, to: str) -> EmailMultiAlternative
     )
 
 
-def _notice(email: PurchaseEmail, *, total: str, refunded: str) -> dict[str, str]:
+def _notice(email: PurchaseEmail, *, total: str, refund: str) -> dict[str, str]:
     heading, text, button = labels.NOTICES[email.kind]
+    in_all = labels.REFUNDED_IN_ALL.format(refunded=in_money(email.refunded, email.currency))
     text = text.format(
         total=total,
-        refunded=refunded,
+        refund=refund,
+        in_all=in_all if email.refunded > email.refund else "",
+        undeliverable=f"{labels.UNDELIVERABLE} " if email.is_undeliverable else "",
+        remedy=labels.REPLY_FOR_REFUND if email.state in SOLD else labels.TEAM_TAKES_CARE,
         shop=email.merchant_name,
         reason=email.reason,
         residue=CHARGE.residue,

@@ -15,6 +15,7 @@ SEND_PURCHASE_EMAIL = "send_purchase_email"
 SEND_DELIVERY_EMAIL = "send_delivery_email"
 SEND_PAYMENT_EMAIL = "send_payment_email"
 SEND_REFUND_EMAIL = "send_refund_email"
+SEND_CANCELLATION_EMAIL = "send_cancellation_email"
 
 
 def _command(name: str, description: str, version: str = "1.1") -> Schema:
@@ -56,6 +57,12 @@ SCHEMAS: dict[str, Schema] = {
         SEND_REFUND_EMAIL,
         "1.0",
         "A command: email a merchant about the refund of a shipped order. The message does not contain the email.",
+        {"purchase_mail_id": contract("The ID of the email.", type="integer", minimum=1)},
+    ),
+    SEND_CANCELLATION_EMAIL: event(
+        SEND_CANCELLATION_EMAIL,
+        "1.0",
+        "A command: send an email about a wish to cancel or a failed refund. The message does not contain the email.",
         {"purchase_mail_id": contract("The ID of the email.", type="integer", minimum=1)},
     ),
 }

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from urllib.parse import urlencode
 
 from django.conf import settings
-from django.db.models import Count, Min, QuerySet
+from django.db.models import Count, Exists, Min, OuterRef, Q, QuerySet
 from django.urls import reverse
 
 from jobs.incidents.alarms import PAGE, SCHEDULER, WARN, WORKER, Alarm, Condition, HealthCheck, Severity
@@ -21,6 +21,7 @@ from winecellar.purchases.models import (
     ORDER_UNSENT,
     UNSETTLED,
     Dispute,
+    Entry,
     LostPayment,
     Purchase,
     Seller,
@@ -46,7 +47,7 @@ ALARMS = {
         "purchases#order-unchecked",
         symptom_of=("no-worker", "provider-away"),
     ),
-    "order-in-doubt": Alarm("Ask {subject} about orders after a restore", WARN, "purchases#order-in-doubt"),
+    "order-in-doubt": Alarm("Ask {subject} whether orders were shipped", WARN, "purchases#order-in-doubt"),
     "payment-without-order": Alarm("Payments have no order", PAGE, "purchases#payment-without-order"),
     "transfer-unsettled": Alarm(
         "Payments are not settled with {subject}",
@@ -59,6 +60,7 @@ ALARMS = {
 DEPENDS_ON = frozenset({WORKER, SCHEDULER, BREAKER})
 LOST_PAYMENTS = "lost payments"  # the subject of their alarm
 CHECK_WITHIN = timedelta(minutes=15)  # a held order's payment is normally looked up in seconds
+ANSWER_WITHIN = timedelta(days=2)  # for a merchant to say whether a cancelled order was shipped
 LISTED = 20  # references in an alarm
 DISPUTES_TO_ANSWER = ("needs_response", "warning_needs_response")  # Stripe's statuses
 
@@ -103,8 +105,12 @@ def _find_merchant_conditions(now: datetime) -> Iterator[Condition]:
     unsettled = Purchase.objects.filter(UNSETTLED, unsettled_since__lt=now - settings.PURCHASE_SETTLE_WITHIN)
     unchecked = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since__lt=now - CHECK_WITHIN)
     in_doubt = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since=None).exclude(doubt="")
+    new_requests = Entry.objects.filter(
+        purchase=OuterRef("pk"), kind=Entry.Kind.CANCELLATION_REQUESTED, at__gt=now - ANSWER_WITHIN
+    )
+    can_wait = Q(doubt=Purchase.Doubt.REQUESTED) & (Exists(new_requests) | Q(dispute=DisputeState.OPEN.value))
     yield from _by_merchant("order-unchecked", unchecked, now, depends_on=DEPENDS_ON)
-    yield from _by_merchant("order-in-doubt", in_doubt, now)
+    yield from _by_merchant("order-in-doubt", in_doubt.exclude(can_wait), now)
     yield from _by_merchant("order-unsent", waiting.filter(ORDER_UNSENT), now)
     yield from _by_merchant("order-unshipped", late, now)
     yield from _by_merchant("transfer-unsettled", unsettled, now, depends_on=DEPENDS_ON)

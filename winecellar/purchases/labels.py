@@ -49,16 +49,29 @@ TO_BE_SHIPPED = "Your order is paid. The shop will send it to your address."
 TO_BE_ARRANGED = "Your order is paid. The shop will email you to arrange the delivery."
 ON_THE_WAY = "The shop has shipped your order."
 ARRIVED = "Your order has arrived."
-CANCELED_BY_BUYER_DESCRIPTIONS = {
-    PurchaseState.REFUNDING: "You cancelled this order. We are refunding the full amount.",
-    PurchaseState.REFUNDED: "You cancelled this order. We refunded the full amount.",
-    PurchaseState.RELEASED: "You cancelled this order. Your card was not charged.",
+SHIPPED_BEFORE_CANCELLATION = f"{ON_THE_WAY} It was too late to cancel it."
+UNDELIVERABLE = "The shop can’t deliver this order."
+# By who wanted the cancellation.
+CANCELED_DESCRIPTIONS = {
+    "buyer": {
+        PurchaseState.REFUNDING: "You cancelled this order. We are refunding the full amount.",
+        PurchaseState.REFUNDED: "You cancelled this order. We refunded the full amount.",
+        PurchaseState.RELEASED: "You cancelled this order. Your card was not charged.",
+    },
+    "merchant": {
+        PurchaseState.REFUNDING: f"{UNDELIVERABLE} We are refunding the full amount.",
+        PurchaseState.REFUNDED: f"{UNDELIVERABLE} We refunded the full amount.",
+    },
+    "team": {
+        PurchaseState.REFUNDING: "Our team cancelled this order. We are refunding the full amount.",
+        PurchaseState.REFUNDED: "Our team cancelled this order. We refunded the full amount.",
+        PurchaseState.RELEASED: "Our team cancelled this order. Your card was not charged.",
+    },
 }
-CANCELED_BY_TEAM_DESCRIPTIONS = {
-    PurchaseState.REFUNDING: "Our team cancelled this order. We are refunding the full amount.",
-    PurchaseState.REFUNDED: "Our team cancelled this order. We refunded the full amount.",
-    PurchaseState.RELEASED: "Our team cancelled this order. Your card was not charged.",
-}
+AWAITS_CANCELLATION_DESCRIPTION = (
+    "You asked to cancel this order. You get a full refund as soon as the shop confirms that it hasn’t shipped it. "
+    "We’ll email you either way."
+)
 ON_HOLD, CHARGED_BACK = "On hold", "Charged back"
 ON_HOLD_DESCRIPTION = "You disputed this charge with your bank. The order is on hold until your bank has decided."
 BEING_CHECKED_DESCRIPTION = "We are checking the status of this order. You can’t cancel it until we have finished."
@@ -73,9 +86,15 @@ REFUNDED_BY_TEAM_DESCRIPTIONS = {
 }
 RESERVED = "The bottles were reserved"
 ORDER_CANCELED = "Order cancelled. If your card was charged, you get a full refund."
+CANCELLATION_REQUESTED = "We have asked the shop to cancel your order."
+ARRIVAL_UNDONE = "The order is open again."
+ARRIVAL_UNDONE_WITH_BOTTLES = "The order is open again, and we removed its bottles from your cellar."
+ARRIVAL_UNDONE_BOTTLES_KEPT = "The order is open again. Its bottles stay in your cellar, because they have a history."
 TOO_LATE_TO_CANCEL = "This order can’t be cancelled now."
 CONFIRM_WITH_BANK = "Waiting for your confirmation"
-CONFIRM_WITH_BANK_DESCRIPTION = "Your bank asks you to confirm this payment. You won’t be charged until you do."
+CONFIRM_WITH_BANK_DESCRIPTION = (
+    "Your bank asks you to confirm this payment. If you just did, this page will show it in a moment."
+)
 CHIP_CLASSES = {
     **dict.fromkeys(PurchaseState, "pending"),
     PurchaseState.NOTIFYING: "fired",
@@ -87,6 +106,8 @@ CHIP_CLASSES = {
 # Below the price, when buying is refused.
 TOTAL_CHANGED = "The total has changed. Nothing was bought. Please check the new total."
 ADDRESS_CHANGED = "Your delivery address has changed. Nothing was bought. Please check it."
+CARD_CHANGED = "Your card has changed. Nothing was bought. Please check it."
+ALREADY_ORDERED = "You have already ordered this wine, so we didn’t order it again."
 NOT_SHIPPED = "{shop} doesn’t ship to your country. Nothing was bought."
 SOLD_OUT = "This wine has just sold out. Nothing was bought."
 ONE_LEFT = "Only 1 bottle is left. Nothing was bought."
@@ -122,10 +143,14 @@ NO_CARD_ADDED = "No card was added."
 CARD_REMOVED = "Your card was removed. Orders in progress are still charged to it."
 # For the log.
 CANCELED_BY_BUYER = "You cancelled the order"
+CANCELED_BY_MERCHANT = "The shop cancelled the order"
 DELIVERY_ENTRIES = {
     "shipped": "The shop shipped the order",
     "tracking": "The shop corrected the tracking number",
     "arrived": "The order arrived",
+    "unarrived": "You said that the order hasn’t arrived",
+    "requested": "You asked to cancel the order",
+    "no_bottles": "The shop said that it can’t deliver",
 }
 EVENTS = {
     Event.CHARGED: "Your card was charged",
@@ -150,18 +175,21 @@ EVENTS = {
 EMAIL_SUBJECTS = {
     "bought": "Your order: {bottles} of {wine}, {total}",
     "sold": "Sold: {bottles} of {wine}, {total}",
-    "refunded": "Your refund: {total} for {bottles} of {wine}",
+    "refunded": "Your refund: {refund} for {bottles} of {wine}",
     "shipped": "Shipped: {bottles} of {wine}",
     "tracking": "New tracking number: {bottles} of {wine}",
     "canceled": "Cancelled, please don’t ship: {bottles} of {wine}",
     "confirm": "Please confirm your payment: {total} for {bottles} of {wine}",
     "failed": "Your order didn’t go through: {bottles} of {wine}",
-    "credited": "Your refund: {refunded} for {bottles} of {wine}",
+    "credited": "Your refund: {refund} for {bottles} of {wine}",
     "held": "On hold, please don’t ship yet: {bottles} of {wine}",
     "resumed": "Please ship: {bottles} of {wine}",
     "chargeback": "Payment taken back: {bottles} of {wine}",
     "repaid": "Refunded to the buyer: {bottles} of {wine}",
+    "requested": "Please don’t ship, the buyer wants to cancel: {bottles} of {wine}",
+    "unrefunded": "Your refund didn’t go through: {refund} for {bottles} of {wine}",
 }
+TRACKING_REMOVED_SUBJECT = "Tracking number removed: {bottles} of {wine}"
 # The heading, the text and the button of the emails in purchases/mail/notice.txt and notice.html.
 NOTICES = {
     "confirm": (
@@ -177,7 +205,7 @@ NOTICES = {
     ),
     "credited": (
         "Refunded",
-        "So far we have refunded {refunded} of the {total} that you paid for your order from {shop}. {residue}",
+        "We refunded {refund} of the {total} that you paid for your order from {shop}. {in_all}{residue}",
         "View order",
     ),
     "held": (
@@ -197,7 +225,21 @@ NOTICES = {
         "",
     ),
     "repaid": ("Refunded to the buyer", "{unshipped}We refunded the buyer the full {total}. {reversal}", ""),
+    "requested": (
+        "The buyer wants to cancel",
+        "Please don’t send the bottles, and tell us whether you have already shipped them. If you haven’t, we cancel "
+        "the order and refund the buyer. If you have, the order stands.",
+        "Answer now",
+    ),
+    "unrefunded": (
+        "Refund failed",
+        "{undeliverable}Our refund of {refund} for your order from {shop} didn’t reach your card. {remedy}",
+        "View order",
+    ),
 }
+REFUNDED_IN_ALL = "With our earlier refunds, that makes {refunded}. "
+TEAM_TAKES_CARE = "Our team is taking care of it."
+REPLY_FOR_REFUND = "Please reply to this email, so that we can pay you in another way."
 # Orders without a delivery address have no confirmation of shipping.
 UNSHIPPED_NOTE = "If you haven’t sent the bottles yet, please don’t. "
 REVERSAL_NOTE = "We take your share of it back from your Stripe account."
@@ -208,6 +250,7 @@ ACTION_DONE = {
     Event.COMPENSATE: "Purchase {reference} was cancelled.",
     Event.RESOLVE: "Purchase {reference} was marked as resolved.",
 }
+PAUSED_MEANWHILE = "This seller was paused while you had the page open, and stays paused: {reason}"
 BELOW_RESERVED = "{count} bottles are reserved for payments in progress. Enter at least this number."
 ONE_NEEDS_DECISION = "1 purchase needs a decision. It has been waiting for {age}."
 MANY_NEED_DECISION = "{count:,} purchases need a decision. The oldest has been waiting for {age}."
@@ -217,7 +260,7 @@ MERCHANT_ALARMS = {
     "order-unsent": "The merchant did not get the email about {orders}. The oldest was placed {age} ago.",
     "order-unshipped": "The merchant has not confirmed shipping {orders}. The oldest was placed {age} ago.",
     "order-unchecked": "The provider has not confirmed the payment of {orders}. The oldest was placed {age} ago.",
-    "order-in-doubt": "A restore may have lost what happened to {orders}. The oldest was placed {age} ago.",
+    "order-in-doubt": "We don’t know whether to ship or refund {orders}. The oldest was placed {age} ago.",
     "transfer-unsettled": "The merchant holds too much or too little for {orders}. The oldest was placed {age} ago.",
 }
 LOST_PAYMENTS = "Buyers were charged for {orders} that the database does not have."
@@ -237,6 +280,7 @@ DISPUTED_WITH_DEADLINE = "The buyer disputes the charge for {reference}. Respond
 # --- Form fields and their errors ---------------------------------------------------------------------------------
 
 INVALID_SHIPPING_RATE = "“{line}” is not a shipping rate. Enter the country codes and the cost, such as DE: 9.90 EUR."
+ADDRESS_PART_NEEDED = "Addresses in this country need this."
 OF_AGE = "I am old enough to buy alcohol where I live."
 AMOUNT_TOO_PRECISE = "Amounts in {currency} must be multiples of {smallest}."
 AMOUNT_OUT_OF_RANGE = "The amount must be above 0 and at most {maximum} {currency}."

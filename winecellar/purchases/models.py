@@ -201,10 +201,11 @@ class Purchase(models.Model):
     """A purchase, from the reservation to its end. It is kept without the buyer after they erase their account."""
 
     class Doubt(models.TextChoices):
-        """What a restore may have lost, and the provider cannot tell us. It matters until the order is shipped."""
+        """What only the merchant or an operator can clear up. It matters until the order is shipped."""
 
         SHIPPED = "shipped", "It may have been shipped after the backup."
         CANCELED = "canceled", "It was cancelled after the backup."
+        REQUESTED = "requested", "The buyer wants to cancel it, and we asked the merchant whether it was shipped."
 
     # Read by accounts/personal_data/, which exports purchases, and keeps them when it erases the buyer.
     KEPT_WHEN_ERASED = "the merchant's and our books; without the person"
@@ -360,6 +361,21 @@ class Purchase(models.Model):
         return self.is_bought and self.is_unshipped and is_unconfirmed
 
     @property
+    def awaits_cancellation(self) -> bool:
+        """Returns whether the buyer has cancelled, and the merchant has yet to say that nothing was shipped."""
+        return self.is_bought and self.is_unshipped and self.doubt == self.Doubt.REQUESTED
+
+    @property
+    def awaits_merchant(self) -> bool:
+        """Returns whether the merchant can now say that the order was shipped, or will not be."""
+        return self.is_bought and self.is_unshipped and not self.is_on_hold and not self.is_being_checked
+
+    @property
+    def can_undo_arrival(self) -> bool:
+        """Returns whether only the buyer's word says that the bottles have left the shop."""
+        return self.is_bought and self.arrived_at is not None and self.shipped_at is None and not self.dispute
+
+    @property
     def is_in_doubt(self) -> bool:
         """Returns whether we know too little about the order to let its buyer cancel it."""
         return self.unchecked_since is not None or (bool(self.doubt) and self.is_bought and self.is_unshipped)
@@ -391,6 +407,11 @@ class Entry(models.Model):
         SETTLED = "settled", "settled with the merchant by hand"
         HELD = "held", "held for a check"
         CLEARED = "cleared", "confirmed as still to be shipped"
+        NOT_ARRIVED = "unarrived", "arrival taken back by the buyer"
+        CANCELLATION_REQUESTED = "requested", "cancellation requested by the buyer"
+        UNDELIVERABLE = "no_bottles", "the merchant cannot deliver"
+
+    BY_MERCHANT = "merchant"  # in place of an operator's ID
 
     purchase = models.ForeignKey(Purchase, on_delete=models.PROTECT, related_name="entries", db_index=False)
     kind = models.CharField(max_length=10, choices=Kind)
@@ -490,9 +511,12 @@ class PurchaseMail(models.Model):
         RESUMED = "resumed", "end of the hold to the merchant"
         CHARGEBACK = "chargeback", "lost dispute to the merchant"
         REPAID = "repaid", "refund after shipping, to the merchant"
+        REQUESTED = "requested", "the buyer’s wish to cancel, to the merchant"
+        UNREFUNDED = "unrefunded", "failed refund, to the buyer"
 
     ABOUT_DELIVERY = (Kind.CANCELED, Kind.SHIPPED, Kind.TRACKING)
     ABOUT_PAYMENT = (Kind.CONFIRM, Kind.FAILED, Kind.CREDITED, Kind.HELD, Kind.RESUMED, Kind.CHARGEBACK)
+    ABOUT_CANCELLATION = (Kind.REQUESTED, Kind.UNREFUNDED)
 
     class State(models.TextChoices):
         QUEUED = "queued", "sending"

@@ -8,14 +8,14 @@ from datetime import datetime
 from decimal import Decimal
 
 from django.conf import settings
-from django.db.models import F
+from django.db.models import F, Q
 
 from pricing.constants import PRICE_CURRENCY, TAX_EXCLUDED
 from pricing.countries import country_name
 from pricing.models import AnyOffer
 from pricing.terms import PLAIN
 from winecellar.purchases import labels
-from winecellar.purchases.delivery import add_tax, format_address, shipping_cost
+from winecellar.purchases.delivery import add_tax, find_missing_parts, format_address, shipping_cost
 from winecellar.purchases.models import Card, Entry, Money, Purchase, Seller, StockItem
 from winecellar.purchases.state_machine import CHARGE, ENDED, RESERVES, SOLD, DisputeState, Event, PurchaseState
 
@@ -48,6 +48,13 @@ def get_item(pk: int) -> StockItem:
 
     Raises StockItem.DoesNotExist.
     """
+    item, tax_percent = _get_listed_item(pk)
+    item.price = add_tax(item.price, tax_percent, item.currency)
+    return item
+
+
+def _get_listed_item(pk: int) -> tuple[StockItem, Decimal]:
+    """Returns a stock item with the price that its wine's page shows, and the percentage of tax to add to that."""
     item = StockItem.objects.select_related("wine", "merchant__seller").get(pk=pk)
     offer = AnyOffer.objects.filter(wine=item.wine_id, merchant=item.merchant_id, terms=PLAIN).first()
     if offer and offer.native_price is not None:
@@ -58,8 +65,8 @@ def get_item(pk: int) -> StockItem:
     if has_ended:  # the merchant's feeds no longer offer it
         item.on_hand = item.reserved
     if offer and offer.tax == TAX_EXCLUDED and (seller := _seller(item)):
-        item.price = add_tax(item.price, seller.tax_percent, item.currency)
-    return item
+        return item, seller.tax_percent
+    return item, Decimal(0)
 
 
 def _seller(item: StockItem) -> Seller | None:
@@ -68,11 +75,16 @@ def _seller(item: StockItem) -> Seller | None:
 
 @dataclass(frozen=True)
 class Checkout:
-    """An order before it is placed. `shipping` is None if the merchant does not ship to the country."""
+    """An order before it is placed. `shipping` is None if the merchant does not ship to the country.
+
+    `listed_price`: that of a bottle on the wine's page, to which the item's price may add tax.
+    """
 
     item: StockItem
+    listed_price: Decimal
     quantity: int
     ship_to: str
+    is_address_incomplete: bool
     country: str
     shipping: Decimal | None
 
@@ -97,16 +109,26 @@ class Checkout:
 
 def get_checkout(pk: int, *, quantity: str, address: Mapping[str, str]) -> Checkout:
     """Returns the order of up to `quantity` bottles to an address. Two queries. Raises StockItem.DoesNotExist."""
-    item = get_item(pk)
+    item, tax_percent = _get_listed_item(pk)
+    listed_price = item.price
+    item.price = add_tax(listed_price, tax_percent, item.currency)
     limit = max(min(item.free, settings.PURCHASE_MAX_BOTTLES), 1)
     seller, country = _seller(item), address.get("country", "")
     return Checkout(
         item=item,
+        listed_price=listed_price,
         quantity=min(max(int(quantity), 1), limit) if quantity.isascii() and quantity.isdecimal() else 1,
         ship_to=format_address(address),
+        is_address_incomplete=bool(find_missing_parts(address)),
         country=country_name(country),
         shipping=shipping_cost(seller.shipping_rates if seller else "", country=country, currency=item.currency),
     )
+
+
+def find_open_order(*, user_id: int, item_id: int) -> Purchase | None:
+    """Returns a person's latest order of this item's wine, from any shop, that can still arrive. One query."""
+    is_open = Q(state__in=[state.value for state in CANCELABLE | SOLD], canceled_at=None, arrived_at=None)
+    return Purchase.objects.filter(is_open, buyer_id=user_id, item__wine__stock=item_id).order_by("-pk").first()
 
 
 def get_card(user_id: int) -> Card | None:
@@ -151,6 +173,8 @@ class PurchaseStatus:
             return labels.CHARGED_BACK_DESCRIPTION
         if self.purchase.is_on_hold:
             return labels.ON_HOLD_DESCRIPTION
+        if self.purchase.awaits_cancellation:
+            return labels.AWAITS_CANCELLATION_DESCRIPTION
         if self.purchase.is_in_doubt and self.is_bought and self.purchase.is_unshipped:
             return labels.BEING_CHECKED_DESCRIPTION
         if self.purchase.dispute == DisputeState.OPEN and self.state is PurchaseState.REFUNDING:
@@ -160,24 +184,42 @@ class PurchaseStatus:
         if text := self._undoing_descriptions.get(self.state):
             return text
         if self.state is PurchaseState.COMPLETED:
-            if self.purchase.arrived_at:
-                return labels.ARRIVED
-            if self.purchase.shipped_at:
-                return labels.ON_THE_WAY
-            if not self.purchase.ship_to:
-                return labels.TO_BE_ARRANGED
-            return labels.TO_BE_SHIPPED
+            return self._delivery_description
         return labels.DESCRIPTIONS[self.state]
+
+    @property
+    def _delivery_description(self) -> str:
+        if self.purchase.arrived_at:
+            return labels.ARRIVED
+        if self.purchase.shipped_at and self.purchase.doubt == Purchase.Doubt.REQUESTED:
+            return labels.SHIPPED_BEFORE_CANCELLATION
+        if self.purchase.shipped_at:
+            return labels.ON_THE_WAY
+        if not self.purchase.ship_to:
+            return labels.TO_BE_ARRANGED
+        return labels.TO_BE_SHIPPED
+
+    @property
+    def canceled_by(self) -> str:
+        """Returns who wanted the cancellation: “buyer”, “merchant” or “team”. Empty if nobody did."""
+        cancellation = next((entry for entry in self.entries if entry.event == Event.COMPENSATE), None)
+        if cancellation is None:
+            return ""
+        if any(entry.kind == Entry.Kind.UNDELIVERABLE for entry in self.entries):
+            return "merchant"
+        if not cancellation.by or self.purchase.doubt == Purchase.Doubt.REQUESTED:
+            return "buyer"
+        return "team"
 
     @property
     def _undoing_descriptions(self) -> Mapping[PurchaseState, str]:
         """Returns the texts that say who has cancelled or refunded the order, by state."""
-        if cancellation := next((entry for entry in self.entries if entry.event == Event.COMPENSATE), None):
-            return labels.CANCELED_BY_TEAM_DESCRIPTIONS if cancellation.by else labels.CANCELED_BY_BUYER_DESCRIPTIONS
+        if self.canceled_by:
+            return labels.CANCELED_DESCRIPTIONS[self.canceled_by]
         if not any(entry.state in SOLD for entry in self.entries):
             return {}
         if self.purchase.is_unshipped:
-            return labels.CANCELED_BY_TEAM_DESCRIPTIONS
+            return labels.CANCELED_DESCRIPTIONS["team"]
         return labels.REFUNDED_BY_TEAM_DESCRIPTIONS
 
     @property
@@ -204,8 +246,18 @@ class PurchaseStatus:
 
     @property
     def changes_soon(self) -> bool:
-        """Returns whether the state changes without the buyer or their bank, so that the page should follow it."""
+        """Returns whether the state changes without the buyer or their bank, normally within seconds."""
         return self.is_in_progress and not self.bank_url and self.purchase.dispute != DisputeState.OPEN
+
+    @property
+    def can_change(self) -> bool:
+        """Returns whether the order has further steps, so that its page should follow it."""
+        return self.is_in_progress or self.can_arrive
+
+    @property
+    def version(self) -> str:
+        """Returns a text that changes whenever the order's page does."""
+        return f"{self.label} {len(self.history)} {len(self.money)} {self.can_cancel}"
 
     @property
     def refunded(self) -> Decimal:
@@ -243,7 +295,7 @@ def status_label(purchase: Purchase) -> str:
     """Returns the state of a purchase for its buyer, from the payment to the delivery."""
     if purchase.dispute == DisputeState.LOST:
         return labels.CHARGED_BACK
-    if purchase.is_on_hold or purchase.is_being_checked:
+    if _is_held(purchase):
         return labels.ON_HOLD
     if purchase.is_bought and (purchase.arrived_at or purchase.shipped_at):
         return labels.DELIVERED if purchase.arrived_at else labels.SHIPPED
@@ -253,8 +305,11 @@ def status_label(purchase: Purchase) -> str:
 def chip_class(purchase: Purchase) -> str:
     if purchase.dispute == DisputeState.LOST:
         return ""
-    is_held = purchase.is_on_hold or purchase.is_being_checked
-    return "pending" if is_held else labels.CHIP_CLASSES[state_for_buyer(purchase)]
+    return "pending" if _is_held(purchase) else labels.CHIP_CLASSES[state_for_buyer(purchase)]
+
+
+def _is_held(purchase: Purchase) -> bool:
+    return purchase.is_on_hold or purchase.is_being_checked or purchase.awaits_cancellation
 
 
 def _entry_label(entry: Entry) -> str:
@@ -265,6 +320,8 @@ def _entry_label(entry: Entry) -> str:
         return labels.DELIVERY_ENTRIES[entry.kind]
     if entry.event == Event.COMPENSATE and not entry.by:
         return labels.CANCELED_BY_BUYER
+    if entry.event == Event.COMPENSATE and entry.by == Entry.BY_MERCHANT:
+        return labels.CANCELED_BY_MERCHANT
     if entry.kind in (Entry.Kind.CHANGED, Entry.Kind.DISPUTE) or entry.event == Event.NO_ANSWER:
         return labels.EVENTS[Event(entry.event)]
     return ""

@@ -1,7 +1,8 @@
 """Places, cancels and ships orders, and lets operators intervene.
 
 Each function is one transaction, and none calls the payment provider. Bottles are never reserved twice, a form that is
-sent twice makes one purchase, and the buyer pays the total that they confirmed or nothing.
+sent twice makes one purchase, and the buyer pays the total that they confirmed, with the card that they saw,
+or nothing.
 """
 
 from __future__ import annotations
@@ -28,7 +29,14 @@ from pricing.names.bottle_sizes import format_size
 from pricing.names.display_names import with_producer
 from pricing.offers.store import IS_PAST_ITS_END
 from winecellar.purchases import labels
-from winecellar.purchases.delivery import add_tax, commission_of, format_address, one_line, shipping_cost
+from winecellar.purchases.delivery import (
+    add_tax,
+    commission_of,
+    find_missing_parts,
+    format_address,
+    one_line,
+    shipping_cost,
+)
 from winecellar.purchases.events import CHARGE_PURCHASE, CHECK_PAYMENT
 from winecellar.purchases.models import (
     AWAITS_SHIPPING,
@@ -42,8 +50,16 @@ from winecellar.purchases.models import (
     order_url,
 )
 from winecellar.purchases.payments.minor_units import AmountError, check_total
+from winecellar.purchases.selectors import find_open_order
 from winecellar.purchases.state_machine import ENDED, RESERVES, UNDONE, Event, PurchaseRefusedError, PurchaseState
-from winecellar.purchases.transitions import StepResult, apply, lock_purchases, purchase_command, queue_new_email
+from winecellar.purchases.transitions import (
+    StepResult,
+    apply,
+    decide_for,
+    lock_purchases,
+    purchase_command,
+    queue_new_email,
+)
 
 TOKEN = re.compile(r"[0-9a-f]{32}")
 
@@ -111,7 +127,7 @@ CROSS JOIN (
     SELECT count(*) FILTER (WHERE state = ANY(%(reserves)s)) AS unpaid,
         count(*) FILTER (WHERE created_at > %(since)s) AS today,
         count(*) FILTER (
-            WHERE changed_at > %(since)s AND (state = ANY(%(undone)s) OR canceled_at IS NOT NULL)
+            WHERE changed_at > %(since)s AND (state = ANY(%(undone)s) OR canceled_at IS NOT NULL OR doubt = 'requested')
         ) AS undone_today
     FROM purchases_purchase WHERE buyer_id = %(buyer)s
 ) own
@@ -196,15 +212,20 @@ def buy(
     total: Decimal,
     currency: str,
     ship_to: str,
+    card: str,
+    after: str,
     token: str,
     now: datetime,
 ) -> Purchase:
-    """Reserves the bottles and publishes the command to charge them. The buyer has confirmed `total` and `ship_to`.
+    """Reserves the bottles and publishes the command to charge them.
+
+    The buyer has confirmed `total`, `ship_to` and `card`, which is the provider's ID. `after` is the reference of their
+    open order of this wine, if they have seen it and want another.
 
     Returns the existing purchase if the form with this token was sent before. Raises StockItem.DoesNotExist,
     BuyRefusedError, and IntegrityError if the buyer is being erased.
 
-    It takes three round trips: lock the item, write the purchase with its command, commit.
+    It takes four round trips: lock the item, look for an open order, write the purchase with its command, commit.
     """
     if not TOKEN.fullmatch(token):
         raise BuyRefusedError(labels.BAD_TOKEN)
@@ -212,6 +233,10 @@ def buy(
         lookup = _lock_item(item_id=item_id, buyer_id=buyer.pk, token=token, now=now)
         if lookup.existing_purchase_id is not None:
             return Purchase.objects.get(pk=lookup.existing_purchase_id)
+        open_order = find_open_order(user_id=buyer.pk, item_id=item_id)
+        if open_order and open_order.reference != after:
+            raise BuyRefusedError(labels.ALREADY_ORDERED)
+        _check_parties(lookup, card)
         shipping = _check(lookup, quantity, total, currency, ship_to)
         reference, amount = new_reference(), lookup.price * quantity + shipping
         purchase = Purchase(
@@ -271,8 +296,8 @@ def _lock_item(*, item_id: int, buyer_id: int, token: str, now: datetime) -> Sto
     return StockLookup(*row)
 
 
-def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, ship_to: str) -> Decimal:
-    """Checks that the order can be placed, and returns the shipping cost. Raises BuyRefusedError."""
+def _check_parties(lookup: StockLookup, card: str) -> None:
+    """Checks that the merchant can sell, and that the buyer can pay with this card. Raises BuyRefusedError."""
     if settings.PAYMENTS is None:
         raise BuyRefusedError(labels.NO_PAYMENTS)
     if not lookup.has_seller:
@@ -281,11 +306,17 @@ def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, sh
         raise BuyRefusedError(labels.EMAIL_UNCONFIRMED)
     if not lookup.method_id:
         raise BuyRefusedError(labels.NO_CARD)
+    if card != lookup.method_id:
+        raise BuyRefusedError(labels.CARD_CHANGED)
+
+
+def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, ship_to: str) -> Decimal:
+    """Checks that the order can be placed, and returns the shipping cost. Raises BuyRefusedError."""
     if lookup.is_retired:
         raise BuyRefusedError(labels.WINE_RETIRED)
     if not 1 <= quantity <= settings.PURCHASE_MAX_BOTTLES:
         raise BuyRefusedError(labels.BAD_QUANTITY.format(maximum=settings.PURCHASE_MAX_BOTTLES))
-    if not lookup.address:
+    if not lookup.address or find_missing_parts(lookup.address):
         raise BuyRefusedError(labels.NO_ADDRESS)
     if ship_to != one_line(format_address(lookup.address)):
         raise BuyRefusedError(labels.ADDRESS_CHANGED)
@@ -317,33 +348,102 @@ def save_address(*, buyer: Any, address: Mapping[str, str]) -> None:
     get_user_model().objects.filter(pk=buyer.pk).update(delivery_address=dict(address))
 
 
-def cancel_order(*, buyer: Any, purchase_id: int, now: datetime) -> None:
+def cancel_order(*, buyer: Any, purchase_id: int, now: datetime) -> bool:
     """Cancels a purchase for its buyer until it is shipped. Money that was charged is refunded.
 
-    Repeating it changes nothing. Raises Purchase.DoesNotExist, also for another person's, and PurchaseRefusedError.
+    Returns False if the merchant has the order, and may have shipped it: then we hold it, and ask them. Repeating it
+    changes nothing. Raises Purchase.DoesNotExist, also for another person's, and PurchaseRefusedError.
     """
     with transaction.atomic():
         purchase = _lock_purchase(pk=purchase_id, buyer_id=buyer.pk)
         if purchase.is_canceled:
-            return
+            return True
+        if purchase.awaits_cancellation:
+            return False
         if purchase.is_in_doubt:
             raise PurchaseRefusedError(labels.NOT_CHECKED_YET)
+        was_emailed = purchase.mails.filter(kind=PurchaseMail.Kind.SOLD, state=PurchaseMail.State.SENT).exists()
+        if was_emailed and purchase.awaits_merchant:
+            _request_cancellation(purchase, now)
+            return False
         apply([StepResult(purchase_id, Event.COMPENSATE, detail="The buyer cancelled the order.")], now=now)
+    return True
 
 
-def confirm_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> Purchase | None:
+def _request_cancellation(purchase: Purchase, now: datetime) -> None:
+    purchase.doubt = Purchase.Doubt.REQUESTED
+    purchase.save(update_fields=["doubt"])
+    _log(purchase, Entry.Kind.CANCELLATION_REQUESTED, "", now)
+    queue_new_email(purchase.pk, PurchaseMail.Kind.REQUESTED, now=now)
+
+
+def accept_cancellation(*, reference: str, now: datetime) -> None:
+    """Refunds an order that its buyer wants to cancel, since the merchant says that nothing was shipped.
+
+    Any other purchase stays as it is. Raises Purchase.DoesNotExist.
+    """
+    with transaction.atomic():
+        purchase = _lock_purchase(reference=reference)
+        if purchase.awaits_merchant and purchase.awaits_cancellation:
+            detail = "Nothing was shipped."
+            apply([StepResult(purchase.pk, Event.COMPENSATE, detail=detail, by=Entry.BY_MERCHANT)], now=now)
+
+
+def decline_order(*, reference: str, now: datetime) -> None:
+    """Refunds an order that its merchant cannot deliver.
+
+    Purchases that are cancelled, shipped or wait for the provider stay as they are. Raises Purchase.DoesNotExist.
+    """
+    with transaction.atomic():
+        purchase = _lock_purchase(reference=reference)
+        if purchase.awaits_merchant:
+            _cancel_undeliverable(purchase, "", now, by=Entry.BY_MERCHANT)
+
+
+def _cancel_undeliverable(purchase: Purchase, detail: str, now: datetime, by: str) -> None:
+    """Cancels a sale, and leaves its bottles out of the stock."""
+    _log(purchase, Entry.Kind.UNDELIVERABLE, "", now, by=by)
+    apply([StepResult(purchase.pk, Event.COMPENSATE, detail=detail, by=by, is_undeliverable=True)], now=now)
+
+
+class NotShippedError(Exception):
+    """The merchant has not confirmed shipping, so the buyer has to be asked whether the order really has arrived."""
+
+    def __init__(self, purchase: Purchase) -> None:
+        self.purchase = purchase
+
+
+def confirm_arrival(*, buyer: Any, purchase_id: int, is_sure: bool, now: datetime) -> Purchase | None:
     """Records that a purchase has arrived. Returns None if that was already recorded, or if it is not paid.
 
-    Raises Purchase.DoesNotExist, also for another person's.
+    Raises Purchase.DoesNotExist, also for another person's, and NotShippedError unless the buyer `is_sure`.
     """
     with transaction.atomic():
         purchase = _lock_purchase(pk=purchase_id, buyer_id=buyer.pk)
         if not purchase.is_bought or purchase.arrived_at is not None:
             return None
+        if purchase.is_unshipped and not is_sure:
+            raise NotShippedError(purchase)
         purchase.arrived_at = now
         purchase.save(update_fields=["arrived_at"])
         _log(purchase, Entry.Kind.ARRIVED, "", now)
     return purchase
+
+
+def undo_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> datetime | None:
+    """Takes back the arrival of an order that was not shipped, and returns its time. None if there is none to undo.
+
+    Raises Purchase.DoesNotExist, also for another person's.
+    """
+    with transaction.atomic():
+        purchase = _lock_purchase(pk=purchase_id, buyer_id=buyer.pk)
+        if not purchase.can_undo_arrival:
+            return None
+        arrived_at = purchase.arrived_at
+        purchase.arrived_at = None
+        purchase.save(update_fields=["arrived_at"])
+        _log(purchase, Entry.Kind.NOT_ARRIVED, "", now)
+    return arrived_at
 
 
 def _lock_purchase(**filters: Any) -> Purchase:
@@ -361,24 +461,33 @@ def check_payment_now(*, purchase: Purchase) -> None:
             publish([purchase_command(purchase.pk, CHECK_PAYMENT)])
 
 
-def confirm_shipping(*, reference: str, tracking: str, now: datetime) -> Purchase:
+def confirm_shipping(*, reference: str, tracking: str, now: datetime, is_correction: bool = False) -> Purchase:
     """Records that the merchant has sent the bottles, or a corrected tracking number, and emails the buyer.
 
-    Repeating it changes nothing. Purchases that are cancelled, on hold or have arrived stay as they are. Raises
+    An empty number removes the saved one only if the merchant saw that one: `is_correction`. Repeating it changes
+    nothing. Purchases that are cancelled, wait for the provider or have arrived stay as they are. Raises
     Purchase.DoesNotExist.
     """
     with transaction.atomic():
         purchase = _lock_purchase(reference=reference)
-        is_correction = purchase.shipped_at is not None
-        is_new = tracking not in ("", purchase.tracking) if is_correction else True
         is_held = purchase.is_on_hold or purchase.is_being_checked
-        if purchase.is_bought and not is_held and purchase.arrived_at is None and is_new:
-            purchase.shipped_at, purchase.tracking = purchase.shipped_at or now, tracking
-            purchase.save(update_fields=["shipped_at", "tracking"])
-            _log(purchase, Entry.Kind.TRACKING if is_correction else Entry.Kind.SHIPPED, tracking, now)
-            kind = PurchaseMail.Kind.TRACKING if is_correction else PurchaseMail.Kind.SHIPPED
-            queue_new_email(purchase.pk, kind, now=now)
+        if not purchase.is_bought or is_held or purchase.arrived_at is not None:
+            return purchase
+        if purchase.shipped_at is None:
+            _ship(purchase, tracking, now)
+        elif tracking != purchase.tracking and (tracking or is_correction):
+            purchase.tracking = tracking
+            purchase.save(update_fields=["tracking"])
+            _log(purchase, Entry.Kind.TRACKING, tracking, now)
+            queue_new_email(purchase.pk, PurchaseMail.Kind.TRACKING, now=now)
     return purchase
+
+
+def _ship(purchase: Purchase, tracking: str, now: datetime, by: str = "") -> None:
+    purchase.shipped_at, purchase.tracking = now, tracking
+    purchase.save(update_fields=["shipped_at", "tracking"])
+    _log(purchase, Entry.Kind.SHIPPED, tracking, now, by=by)
+    queue_new_email(purchase.pk, PurchaseMail.Kind.SHIPPED, now=now)
 
 
 def resume_selling(*, seller: Seller, now: datetime) -> int:
@@ -392,10 +501,26 @@ def resume_selling(*, seller: Seller, now: datetime) -> int:
     return len(purchases)
 
 
-def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: datetime) -> None:
+def can_intervene(purchase: Purchase, event: Event) -> bool:
+    """Returns whether `intervene` would accept this event now."""
+    if event is Event.COMPENSATE and purchase.unchecked_since:
+        return False
+    if event is Event.RESOLVE and _find_mark(purchase):
+        return True
+    try:
+        decide_for(purchase, StepResult(purchase.pk, event), in_stock=True)
+    except PurchaseRefusedError:
+        return False
+    return True
+
+
+def intervene(
+    *, purchase_id: int, event: Event, by: str, note: str, now: datetime, is_undeliverable: bool = False
+) -> None:
     """Resumes, compensates or resolves a purchase for an operator, and writes it to the audit log.
 
-    The caller checks the permission. Raises PurchaseRefusedError and Purchase.DoesNotExist.
+    `is_undeliverable`: whether a sale is cancelled because the merchant lacks the bottles. The caller checks the
+    permission. Raises PurchaseRefusedError and Purchase.DoesNotExist.
     """
     if not by.strip():
         raise PurchaseRefusedError(labels.ENTER_NAME)
@@ -405,8 +530,10 @@ def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: dateti
         purchase = _lock_purchase(pk=purchase_id)
         if event is Event.COMPENSATE and purchase.unchecked_since:
             raise PurchaseRefusedError(labels.NOT_CHECKED_YET)
-        if event is Event.RESOLVE and (kind := _clear_mark(purchase)):
-            _log(purchase, kind, note[:500], now, by=by)
+        if event is Event.RESOLVE and (mark := _find_mark(purchase)):
+            _clear_mark(purchase, mark, note[:500], now, by=by)
+        elif event is Event.COMPENSATE and is_undeliverable and purchase.is_bought:
+            _cancel_undeliverable(purchase, note[:500], now, by=by)
         else:
             apply([StepResult(purchase_id, event, detail=note[:500], by=by)], now=now)
         write_audit(
@@ -419,14 +546,25 @@ def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: dateti
         )
 
 
-def _clear_mark(purchase: Purchase) -> Entry.Kind | None:
-    """Resolves the doubt about an ended purchase, or else its unsettled transfer. Returns the entry for its log."""
+def _find_mark(purchase: Purchase) -> Entry.Kind | None:
+    """Returns what resolving an ended purchase would record: the end of a doubt, or else of an unsettled transfer."""
     if purchase.state not in ENDED or (purchase.is_bought and purchase.is_payment_unknown):
         return None
+    if purchase.awaits_cancellation:
+        return Entry.Kind.SHIPPED
     if purchase.doubt and purchase.is_bought and purchase.is_unshipped:
-        Purchase.objects.filter(pk=purchase.pk).update(doubt="")
         return Entry.Kind.CLEARED
     if purchase.unsettled_since:
-        Purchase.objects.filter(pk=purchase.pk).update(unsettled_since=None)
         return Entry.Kind.SETTLED
     return None
+
+
+def _clear_mark(purchase: Purchase, mark: Entry.Kind, note: str, now: datetime, by: str) -> None:
+    if mark is Entry.Kind.SHIPPED:
+        _ship(purchase, "", now, by=by)
+        return
+    if mark is Entry.Kind.CLEARED:
+        Purchase.objects.filter(pk=purchase.pk).update(doubt="")
+    else:
+        Purchase.objects.filter(pk=purchase.pk).update(unsettled_since=None)
+    _log(purchase, mark, note, now, by=by)

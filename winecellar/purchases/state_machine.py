@@ -162,6 +162,7 @@ class PurchaseRefusedError(ValueError):
 _CANCEL_SALE = Transition(
     PurchaseState.REFUNDING, StockChange.RETURN, command=REFUND_PURCHASE, emails=EmailSet.CANCELLATION
 )
+_CANCEL_UNDELIVERABLE = Transition(PurchaseState.REFUNDING, command=REFUND_PURCHASE, emails=EmailSet.CANCELLATION)
 
 
 def decide(
@@ -173,6 +174,7 @@ def decide(
     is_canceled: bool = False,
     is_refund_pending: bool = False,
     is_payment_unknown: bool = False,
+    is_undeliverable: bool = False,
     dispute: DisputeState = DisputeState.NONE,
 ) -> Transition:
     """Returns the transition for an event. `in_stock`: whether there are enough bottles for this purchase.
@@ -180,7 +182,8 @@ def decide(
     `is_unshipped`: whether the merchant still has the bottles, so that a paid purchase can be cancelled. `is_canceled`:
     whether it was cancelled while the emails about the sale were being sent. The merchant gets those first.
     `is_refund_pending`: whether the provider has begun to refund all that is left. `is_payment_unknown`: whether it
-    has no such payment, as after leaving test mode. `dispute`: its state before the event.
+    has no such payment, as after leaving test mode. `is_undeliverable`: whether it is cancelled because the merchant
+    lacks the bottles. `dispute`: its state before the event.
 
     Raises PurchaseRefusedError for the events of operators and buyers.
     """
@@ -194,7 +197,7 @@ def decide(
     if state in SOLD and is_refunded and dispute is not DisputeState.LOST:  # a lost dispute has its own rules
         return _decide_refund_elsewhere(state, event, is_unshipped=is_unshipped, is_canceled=is_canceled)
     if state in SOLD and is_unshipped and (transition := _decide_unshipped(state, event, is_canceled, dispute)):
-        return transition
+        return _CANCEL_UNDELIVERABLE if is_undeliverable else transition
     if event in OPERATOR_EVENTS:
         return _decide_for_operator(state, event, is_canceled=is_canceled)
     if dispute is DisputeState.LOST or is_refund_pending:

@@ -19,7 +19,7 @@ from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceObservation
 from pricing.terms import PLAIN
 from winecellar.purchases import labels
-from winecellar.purchases.models import Seller, StockItem
+from winecellar.purchases.models import Entry, Seller, StockItem
 from winecellar.purchases.selectors import get_item
 from winecellar.purchases.state_machine import SOLD
 from winecellar.purchases.stock import count_bottles
@@ -27,18 +27,20 @@ from winecellar.purchases.transitions import read_rows, to_records
 
 
 def set_stock(
-    *, merchant: Merchant, wine: Wine, on_hand: int, price: Decimal, currency: str, now: datetime
+    *, merchant: Merchant, wine: Wine, on_hand: int | None, price: Decimal, currency: str, now: datetime
 ) -> StockItem:
     """Sets a merchant's stock of a wine, and the price of its offer, which includes tax.
 
-    Raises ValidationError, also for fewer bottles than are reserved.
+    Without `on_hand`, an item keeps its count. Raises ValidationError, also for fewer bottles than are reserved.
     """
     with transaction.atomic():
         _record_price(merchant, wine, price, currency, now)
         existing = StockItem.objects.select_for_update(no_key=True).filter(merchant=merchant, wine=wine).first()
         item = existing or StockItem(merchant=merchant, wine=wine)
-        item.on_hand, item.price, item.currency, item.changed_at = on_hand, price, currency, now
-        item.missing, item.counted, item.counted_at = 0, None, None
+        item.price, item.currency = price, currency
+        if on_hand is not None:
+            item.on_hand, item.changed_at = on_hand, now
+            item.missing, item.counted, item.counted_at = 0, None, None
         item.full_clean()
         # Does not write `reserved`.
         changed = ["on_hand", "price", "currency", "changed_at", "missing", "counted", "counted_at"]
@@ -95,13 +97,17 @@ WHERE item.id = new.id
 """
 
 
-# Counts paid purchases, whose merchant is emailed at the time of their last change, and those refunded after shipping.
+# Counts paid purchases, whose merchant is emailed at the time of their last change, and those refunded after shipping
+# or for lack of bottles.
 SOLD_SINCE = f"""
 SELECT new.id, sum(purchase.quantity)
 FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, since timestamptz)
 JOIN purchases_purchase purchase ON purchase.item_id = new.id AND purchase.changed_at >= new.since
 WHERE purchase.state IN ({", ".join(f"'{state.value}'" for state in sorted(SOLD))})
-    OR coalesce(purchase.shipped_at, purchase.arrived_at) IS NOT NULL AND purchase.created_at >= new.since
+    OR purchase.created_at >= new.since AND (
+        coalesce(purchase.shipped_at, purchase.arrived_at) IS NOT NULL
+        OR EXISTS (SELECT FROM purchases_entry WHERE purchase_id = purchase.id AND kind = '{Entry.Kind.UNDELIVERABLE}')
+    )
 GROUP BY new.id
 """  # noqa: S608  # constants
 

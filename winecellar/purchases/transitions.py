@@ -26,6 +26,7 @@ from jobs.outbox import follow_up, publish
 from winecellar.purchases import books, labels
 from winecellar.purchases.events import (
     RECONCILE_PAYMENT,
+    SEND_CANCELLATION_EMAIL,
     SEND_DELIVERY_EMAIL,
     SEND_PAYMENT_EMAIL,
     SEND_PURCHASE_EMAIL,
@@ -63,7 +64,15 @@ EMAILS = {
     EmailSet.CHARGEBACK: (PurchaseMail.Kind.CHARGEBACK,),
 }
 # A purchase can have several of each of these emails.
-REPEATED = {PurchaseMail.Kind.CREDITED, PurchaseMail.Kind.HELD, PurchaseMail.Kind.RESUMED}
+REPEATED = {
+    PurchaseMail.Kind.CREDITED,
+    PurchaseMail.Kind.REFUNDED,
+    PurchaseMail.Kind.UNREFUNDED,
+    PurchaseMail.Kind.HELD,
+    PurchaseMail.Kind.RESUMED,
+}
+# A refund in these states leads to no other state, and so needs an email of its own.
+AFTER_FAILED_REFUND = {PurchaseState.REFUND_UNCLEAR, PurchaseState.RESOLVED}
 # In these states the stock no longer changes.
 STOCK_SETTLED = {
     PurchaseState.NOTIFYING,
@@ -114,7 +123,7 @@ PURCHASE_COLUMNS = (
 STOCK_COLUMNS = ("id", "on_hand", "reserved", "missing", "changed_at")
 # Writes all tables at once: with the ORM, a statement for each table took most of a worker's time. Money that was
 # already recorded only gets its fee, which may be known later. Emails that already exist are returned with their ids;
-# emails.py does not send one again. One that was dropped as untrue, because a refund had come back, is queued again.
+# emails.py does not send one again. One that was dropped as untrue is queued again.
 SAVE = """
 WITH purchase AS (
     UPDATE purchases_purchase SET state = new.state, changed_at = new.changed_at, asked_at = new.asked_at,
@@ -165,7 +174,8 @@ RETURNING id, purchase_id, kind
 class StepResult:
     """An event of a purchase. `status`: the provider's answer, if there is one. `detail`: evidence for the log.
 
-    `by`: the operator who decided. `cause`: the message that led to it, for the event history.
+    `by`: the operator who decided. `cause`: the message that led to it, for the event history. `is_undeliverable`:
+    whether a sale is cancelled because the merchant lacks its bottles.
     """
 
     purchase_id: int
@@ -174,6 +184,7 @@ class StepResult:
     detail: str = ""
     by: str = ""
     cause: Message | None = None
+    is_undeliverable: bool = False
 
     @property
     def may_return_bottles(self) -> bool:
@@ -199,6 +210,8 @@ def email_command(purchase_id: int, email_id: int, kind: str, cause: Message | N
         name = SEND_PAYMENT_EMAIL
     elif kind == PurchaseMail.Kind.REPAID:
         name = SEND_REFUND_EMAIL
+    elif kind in PurchaseMail.ABOUT_CANCELLATION:
+        name = SEND_CANCELLATION_EMAIL
     return NewMessage(name, f"purchase:{purchase_id}", {"purchase_mail_id": email_id}, attributes=_attributes(cause))
 
 
@@ -243,9 +256,9 @@ def apply(results: Sequence[StepResult], *, now: datetime, rows: Sequence[Purcha
     changes.save(purchases.values(), items.values())
 
 
-def _step(purchase: Purchase, item: StockItem | None, result: StepResult, changes: _Changes) -> None:
-    in_stock = item is not None and purchase.quantity <= (item.actual if purchase.state in RESERVES else item.free)
-    transition = decide(
+def decide_for(purchase: Purchase, result: StepResult, *, in_stock: bool) -> Transition:
+    """Returns the transition that a result would cause, and changes nothing. Raises PurchaseRefusedError."""
+    return decide(
         PurchaseState(purchase.state),
         result.event,
         in_stock=in_stock,
@@ -253,8 +266,14 @@ def _step(purchase: Purchase, item: StockItem | None, result: StepResult, change
         is_canceled=purchase.canceled_at is not None,
         is_refund_pending=result.status is not None and result.status.is_refund_pending,
         is_payment_unknown=purchase.is_payment_unknown,
+        is_undeliverable=result.is_undeliverable,
         dispute=DisputeState(purchase.dispute),
     )
+
+
+def _step(purchase: Purchase, item: StockItem | None, result: StepResult, changes: _Changes) -> None:
+    in_stock = item is not None and purchase.quantity <= (item.actual if purchase.state in RESERVES else item.free)
+    transition = decide_for(purchase, result, in_stock=in_stock)
     changes.add(purchase, result, transition)
     if item is not None:
         move_bottles(item, purchase.quantity, transition.bottles, now=changes.now)
@@ -314,6 +333,7 @@ class _Changes:
         if transition.is_canceled:
             purchase.canceled_at = self.now
         if result.status is not None:
+            self._add_refund_emails(purchase, result.event, result.status, transition.state)
             self._add_status(purchase, result.status, transition.state)
             self._compare_transfer(purchase, result, result.status, transition.state)
         self.has_stock_changes |= transition.bottles is not StockChange.KEEP
@@ -323,11 +343,18 @@ class _Changes:
             command = purchase_command(purchase.pk, transition.command, result.cause)
             (self.delayed_commands if transition.later else self.commands).append(command)
 
+    def _add_refund_emails(self, purchase: Purchase, event: Event, status: PaymentStatus, state: PurchaseState) -> None:
+        """Tells the buyer of a refund that does not end the purchase, and of one that has failed."""
+        stays_sold = purchase.is_bought and state in SOLD
+        if (stays_sold or state in AFTER_FAILED_REFUND) and books.has_new_refund(purchase, status):
+            self.emails[purchase.pk, PurchaseMail.Kind.CREDITED] = None
+        has_failed = event is Event.REFUND_FAILED and state != purchase.state
+        if has_failed or books.has_newly_returned_refund(purchase, status):
+            self.emails[purchase.pk, PurchaseMail.Kind.UNREFUNDED] = None
+
     def _add_status(self, purchase: Purchase, status: PaymentStatus, state: PurchaseState) -> None:
         if status.bank_url and not purchase.bank_url and state in RESERVES:
             self.emails[purchase.pk, PurchaseMail.Kind.CONFIRM] = None
-        if purchase.is_bought and state in SOLD and books.has_new_refund(purchase, status):
-            self.emails[purchase.pk, PurchaseMail.Kind.CREDITED] = None
         if status.seller_error and status.charge is Charge.CANCELLED:
             pause_seller(purchase, labels.ACCOUNT_REFUSED.format(error=status.seller_error))
         purchase.asked_at = None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from urllib.parse import urlencode
 
 from django.conf import settings
 from django.contrib import messages
@@ -17,11 +18,10 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from jobs.errors import PermanentError, TransientError
 from security import rate_limits
-from security.sent_forms import adds_something
 from winecellar.purchases import labels, payments, selectors, services
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.emails import SIGNER
-from winecellar.purchases.forms import BuyForm, DeliveryAddressForm, ShippingForm, new_form
+from winecellar.purchases.forms import BuyForm, DeliveryAddressForm, SeenPriceForm, ShippingForm, new_form
 from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.payments import NotSetUpError, cards
 from winecellar.purchases.services import BuyRefusedError, TotalChangedError
@@ -33,9 +33,12 @@ MAX_ID_DIGITS = 18  # always fits a bigint
 @login_required
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-@adds_something
 def buy(request: HttpRequest, pk: int) -> HttpResponse:
-    """Shows the order with its total, and buys. The same form sent twice leads to the same purchase."""
+    """Shows the order with its total, and buys. The same form sent twice leads to the same purchase.
+
+    A buyer with an open order of the wine sees that first. Its link to order again names it in `after`, so the page to
+    which Back returns asks again once there is a newer order.
+    """
     if request.method != "POST":
         return _buy_page(request, pk, request.GET.get("quantity", ""))
     form, quantity = BuyForm(request.POST), request.POST.get("quantity", "")
@@ -61,17 +64,34 @@ def _buy_page(
     except StockItem.DoesNotExist as missing:
         raise Http404("No such stock") from missing
     item = checkout.item
+    card = selectors.get_card(request.user.pk)
+    open_order = selectors.find_open_order(user_id=request.user.pk, item_id=pk)
+    after = open_order.reference if open_order else ""
+    page = f"{request.path}?{urlencode({'after': after})}&" if after else f"{request.path}?"
     context = {
         "item": item,
         "checkout": checkout,
-        "form": new_form(checkout),
-        "card": selectors.get_card(request.user.pk),
+        "form": new_form(checkout, card=card, after=after),
+        "card": card,
+        "open_order": open_order,
+        "open_order_label": selectors.status_label(open_order) if open_order else "",
+        "must_ask": bool(after) and after != request.GET.get("after"),
+        "before_quantity": f"{page}quantity=",
+        "here": f"{page}quantity={checkout.quantity}",
+        "old_price": _read_old_price(request, checkout),
         "is_email_confirmed": bool(getattr(request.user, "address_is_confirmed", False)),
         "is_available": bool(item.free) and item.wine.retired_at is None,
         "error": error,
         "confirmed": confirmed,
     }
     return render(request, "purchases/buy.html", context)
+
+
+def _read_old_price(request: HttpRequest, checkout: selectors.Checkout) -> dict[str, Any] | None:
+    """Returns the price and the currency that the wine's page showed, if they have changed since."""
+    seen = SeenPriceForm(request.GET)
+    present = {"price": checkout.listed_price, "currency": checkout.item.currency}
+    return seen.cleaned_data if seen.is_valid() and seen.cleaned_data != present else None
 
 
 def _address(request: HttpRequest) -> dict[str, str]:
@@ -107,28 +127,29 @@ def purchase_page(request: HttpRequest, pk: int) -> HttpResponse:
     if "payment_intent" in request.GET:  # back from the bank, for an order without a `return_url`
         services.check_payment_now(purchase=status.purchase)
         return redirect("purchase", pk=pk)
-    page = "purchases/_status.html" if "standing" in request.GET else "purchases/detail.html"
-    return render(request, page, {"status": status, "purchase": status.purchase})
+    page = "purchases/_order.html" if "standing" in request.GET else "purchases/detail.html"
+    context = {"status": status, "purchase": status.purchase, "most_undone": settings.UNDONE_PURCHASES_PER_DAY}
+    return render(request, page, context)
 
 
 @login_required
 @require_POST
 def purchase_cancel(request: HttpRequest, pk: int) -> HttpResponse:
     try:
-        services.cancel_order(buyer=request.user, purchase_id=pk, now=timezone.now())
+        is_canceled = services.cancel_order(buyer=request.user, purchase_id=pk, now=timezone.now())
     except Purchase.DoesNotExist as error:
         raise Http404("Purchase not found") from error
     except PurchaseRefusedError:
         messages.error(request, labels.TOO_LATE_TO_CANCEL)
     else:
-        messages.success(request, labels.ORDER_CANCELED)
+        messages.success(request, labels.ORDER_CANCELED if is_canceled else labels.CANCELLATION_REQUESTED)
     return redirect("purchase", pk=pk)
 
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def ship_order(request: HttpRequest, key: str) -> HttpResponse:
-    """Lets the merchant confirm shipping, through the link in the order email.
+    """Lets the merchant confirm shipping or a cancellation, or decline the order, through the link in their emails.
 
     Until the order has arrived, the same page corrects the tracking number.
     """
@@ -141,11 +162,20 @@ def ship_order(request: HttpRequest, key: str) -> HttpResponse:
         return rate_limits.too_many_requests(request)
     form = ShippingForm(request.POST if request.method == "POST" else None, initial={"tracking": purchase.tracking})
     if request.method == "POST" and form.is_valid():
-        services.confirm_shipping(
-            reference=purchase.reference, tracking=form.cleaned_data["tracking"], now=timezone.now()
-        )
+        _save_merchants_answer(purchase.reference, request.POST.get("act", ""), form.cleaned_data["tracking"])
         return redirect("ship-order", key=key)
     return render(request, "purchases/ship.html", {"purchase": purchase, "form": form})
+
+
+def _save_merchants_answer(reference: str, act: str, tracking: str) -> None:
+    now = timezone.now()
+    match act:
+        case "cancel":
+            services.accept_cancellation(reference=reference, now=now)
+        case "decline":
+            services.decline_order(reference=reference, now=now)
+        case _:
+            services.confirm_shipping(reference=reference, tracking=tracking, is_correction=act == "correct", now=now)
 
 
 @login_required

@@ -1,8 +1,8 @@
 "use strict";
 // Follows work that a page waits for. The page has one of these elements:
 // - #progress is kept current. When the page no longer has it, the page is loaded again.
-// - [data-fresh] has the address of that element alone, and is replaced when it comes without the attribute.
-//   The rest of the page stays, with its messages.
+// - [data-fresh] has the address of that element alone, and is replaced when it comes without the attribute, or with
+//   another data-version. Its data-heading is the start of the page's title. The rest stays, with its messages.
 (() => {
   const SHORTEST_PAUSE = 1000;
   const LONGEST_PAUSE = 20000;
@@ -10,6 +10,8 @@
   let pause = SHORTEST_PAUSE;
 
   const show = (fresh) => {
+    const siteName = document.title.slice(document.title.lastIndexOf(" · "));
+    if (fresh.dataset.heading) document.title = fresh.dataset.heading + siteName;
     shown.replaceWith(document.adoptNode(fresh));
     shown = fresh;
     pause = SHORTEST_PAUSE;
@@ -25,9 +27,10 @@
       location.replace(location.pathname);
       return true;
     }
-    if (fresh.dataset.fresh) return false; // replacing it would close a form that the reader has opened
+    // Replacing it would close a form that the reader has opened.
+    if (fresh.dataset.fresh && fresh.dataset.version === shown.dataset.version) return false;
     if (!shown.isEqualNode(fresh)) show(fresh);
-    return Boolean(partAddress);
+    return Boolean(partAddress) && !fresh.dataset.fresh;
   };
 
   const ask = async () => {

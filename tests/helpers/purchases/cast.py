@@ -24,6 +24,7 @@ from winecellar.demo.stubs.payments_bank import CHARGEBACKS
 from winecellar.purchases import incident_checks, scheduled_jobs, services, stock_counts
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.models import Card, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
+from winecellar.purchases.selectors import find_open_order, get_card
 from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, RESERVES, SOLD, Event, PurchaseState
 
 SUBSCRIPTIONS = ("purchase-payment", "purchase-mail")
@@ -66,7 +67,11 @@ def buyer(provider: PaymentServer, name: str = "alice", *, declines: str = "") -
 
 
 def buy(user: User, item: StockItem, quantity: int = 1, **given: Any) -> Purchase:
+    """Buys with the saved card. A buyer with an open order of the wine wants another."""
+    card, open_order = get_card(user.pk), find_open_order(user_id=user.pk, item_id=item.pk)
     facts = {
+        "card": card.method_id if card else "",
+        "after": open_order.reference if open_order else "",
         "total": item.price * quantity,
         "currency": item.currency,
         "ship_to": one_line(format_address(cast.ADDRESS)),
@@ -74,6 +79,12 @@ def buy(user: User, item: StockItem, quantity: int = 1, **given: Any) -> Purchas
         "now": timezone.now(),
     }
     return services.buy(buyer=user, item_id=item.pk, quantity=quantity, **{**facts, **given})
+
+
+def cancel_and_accept(purchase: Purchase) -> None:
+    """Cancels for the buyer. A merchant who is asked says that nothing was shipped."""
+    services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+    services.accept_cancellation(reference=purchase.reference, now=timezone.now())
 
 
 def work(*, waits: bool = False) -> None:
@@ -181,9 +192,8 @@ def check_books(provider: PaymentServer, *, bottles: dict[int, int], ended: bool
         elif state not in SOLD:
             assert not kinds & {"bought", "sold"}, f"{row.reference}: told of a purchase that did not happen"
         if state is PurchaseState.COMPLETED:
-            assert kinds - {"shipped", "tracking", *PurchaseMail.ABOUT_PAYMENT} == {"bought", "sold"}, (
-                f"{row.reference}: {kinds}"
-            )
+            others = {"shipped", "tracking", *PurchaseMail.ABOUT_PAYMENT, *PurchaseMail.ABOUT_CANCELLATION}
+            assert kinds - others == {"bought", "sold"}, f"{row.reference}: {kinds}"
         assert "failed" not in kinds or not taken.get(row.reference), f"{row.reference}: charged, and told otherwise"
         assert not (row.shipped_at and state not in SOLD and "repaid" not in kinds), (
             f"{row.reference}: shipped and cancelled"

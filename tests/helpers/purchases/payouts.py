@@ -3,12 +3,10 @@
 from datetime import timedelta
 
 from django.core.management import call_command
-from django.utils import timezone
 
 from jobs.models import DeadLetter
-from tests.helpers.purchases.cast import buy, buyer, check_books, connect, stock, work
+from tests.helpers.purchases.cast import buy, buyer, cancel_and_accept, check_books, connect, stock, work
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.purchases import services
 from winecellar.purchases.models import Purchase
 
 LATER = timedelta(hours=4)
@@ -29,7 +27,7 @@ def paid(provider: PaymentServer, **given: int) -> Purchase:
 
 
 def cancel(purchase: Purchase) -> None:
-    services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+    cancel_and_accept(purchase)
     work(waits=True)
 
 

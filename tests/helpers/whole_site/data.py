@@ -204,7 +204,7 @@ def _add_purchases(bank) -> list[str]:
     purchase = purchases.buy(purchases.buyer(bank, "dana"), item)
     run_pending(*purchases.SUBSCRIPTIONS)
     LostPayment.objects.create(reference="lost", intent_id="pi_1", is_charged=True, found_at=timezone.now())
-    return [f"/buy/{item.pk}", f"/purchases/{purchase.pk}"]
+    return [f"/buy/{item.pk}?after={purchase.reference}", f"/purchases/{purchase.pk}"]
 
 
 def _add_operators_work() -> list[str]:

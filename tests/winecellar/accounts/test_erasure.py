@@ -33,7 +33,7 @@ from winecellar.config import payments_url
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases.forms import new_form
 from winecellar.purchases.models import Purchase, StockItem
-from winecellar.purchases.selectors import get_checkout
+from winecellar.purchases.selectors import get_card, get_checkout
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -68,7 +68,8 @@ def test_a_form_sent_while_the_account_is_erased_writes_nothing_and_redirects_to
         settings.PAYMENTS = payments_url.read(payments.url)
         item = stock(5)
         buyer(payments)
-    order = new_form(get_checkout(item.pk, quantity="1", address=ADDRESS)).initial
+    checkout = get_checkout(item.pk, quantity="1", address=ADDRESS)
+    order = new_form(checkout, card=get_card(alice.pk), after="").initial
     forms: dict[str, tuple[str, dict[str, Any], str]] = {
         "an alert": (f"/wines/{item.wine_id}", {"target": "100.00"}, "FOR NO KEY UPDATE"),
         "a purchase": (f"/buy/{item.pk}", {**order, "is_adult": "on"}, "INSERT INTO purchases_purchase"),

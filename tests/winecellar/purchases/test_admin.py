@@ -10,13 +10,15 @@ from django.utils import timezone
 
 from jobs.models.dead_letters import AuditEntry
 from pricing.models import AnyOffer
+from tests.helpers.pages.forms import find_form, open_form
 from tests.helpers.pages.html import Page
-from tests.helpers.purchases.cast import buy, buyer, state_of, stock, work
+from tests.helpers.purchases.cast import buy, buyer, cancel_and_accept, state_of, stock, work
 from tests.helpers.purchases.operators import operator, unclear
+from tests.helpers.purchases.shipping import paid, ship
 from winecellar.accounts.models import User
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases import incident_checks
-from winecellar.purchases.models import Purchase, StockItem
+from winecellar.purchases.models import Purchase, Seller, StockItem
 from winecellar.purchases.state_machine import PurchaseState
 
 __all__ = ["unclear"]
@@ -164,3 +166,51 @@ def test_shipping_costs_can_be_typed_with_a_sign_that_is_clear() -> None:
     assert "is not a shipping rate" in client.post(page, {**form, "shipping_rates": "SE: 99 kr"}).text
     assert client.post(page, {**form, "shipping_rates": "PL: 19,90 zł"}).status_code == 302
     assert "PL: 19.90 PLN" in client.get(page).text
+
+
+def test_saving_a_price_keeps_the_bottles_that_were_sold_meanwhile(provider: PaymentServer) -> None:
+    item, client = stock(2), operator("change_stockitem")
+    form = open_form(client, f"/admin/purchases/stockitem/{item.pk}/change/", "Save")
+    buy(buyer(provider), item, 2)
+    work()
+    StockItem.objects.update(counted=2)
+    refused = form.send(client, price="no price")
+    assert find_form(refused, "Save").send(client, price="160.00").status_code == 302
+    assert StockItem.objects.values_list("on_hand", "counted", "price").get() == (0, 2, 160)
+
+
+def test_saving_a_count_keeps_the_price_that_a_feed_sent_meanwhile() -> None:
+    item, client = stock(2), operator("change_stockitem")
+    form = open_form(client, f"/admin/purchases/stockitem/{item.pk}/change/", "Save")
+    AnyOffer.objects.update(price_usd="160.00")
+    form.send(client, on_hand="5")
+    assert (StockItem.objects.get().on_hand, AnyOffer.objects.get().price_usd) == (5, 160)
+
+
+def test_saving_a_seller_keeps_a_pause_that_its_page_did_not_show() -> None:
+    item, client = stock(2), operator("change_seller")
+    form = open_form(client, f"/admin/purchases/seller/{item.merchant_id}/change/", "Save")
+    Seller.objects.update(paused_because="Stripe refused a payment.")
+    assert "stays paused" in form.send(client, tax_percent="19", follow=True).text
+    assert Seller.objects.values_list("paused_because", "tax_percent").get() == ("Stripe refused a payment.", 19)
+
+
+def test_an_order_shows_its_delivery_and_only_the_actions_that_it_allows(provider: PaymentServer) -> None:
+    client = operator("resume_purchase", "compensate_purchase", "resolve_purchase")
+
+    def open_page(purchase: Purchase) -> tuple[dict[str, str], list[str]]:
+        page = Page(client.get(f"{HERE}{purchase.pk}/change/").text)
+        return page.facts, [a["href"].split("/")[-2] for a in page.all("a") if "/act/" in a["href"]]
+
+    cancelled = paid(provider)
+    assert open_page(cancelled)[1] == ["compensate"]
+    cancel_and_accept(cancelled)
+    work(waits=True)
+    facts, actions = open_page(cancelled)
+    assert (facts["Cancelled by"], actions) == ("the buyer", []) and facts["State"].startswith("Refunded (")
+    delivered = ship(paid(provider))
+    Purchase.objects.filter(pk=delivered.pk).update(arrived_at=timezone.now())
+    facts, actions = open_page(delivered)
+    assert (facts["Tracking number"], actions) == ("1Z", []) and facts["State"].startswith("Delivered (")
+    assert facts["Shipped"] == f"{delivered.shipped_at:%Y-%m-%d %H:%M:%S} UTC"
+    assert "Delivered" in client.get(HERE).text

@@ -7,7 +7,7 @@ from django.core import mail
 from django.utils import timezone
 
 from jobs.worker.process.draining import drain
-from tests.helpers.purchases.cast import alarms, check_books, state_of, work
+from tests.helpers.purchases.cast import alarms, cancel_and_accept, check_books, state_of, work
 from tests.helpers.purchases.pages import buyers_page, shipping_page
 from tests.helpers.purchases.payouts import order, paid
 from tests.helpers.purchases.shipping import ship
@@ -19,6 +19,7 @@ from winecellar.purchases.state_machine import Event, PurchaseState
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 CANCELLED = ["Cancelled, please don’t ship", "Your refund"]
+FAILED = "Your refund didn’t go through"
 
 
 def subjects() -> list[str]:
@@ -57,7 +58,7 @@ def test_a_pending_refund_stops_the_shipment_at_once(provider: PaymentServer) ->
 def test_a_buyer_who_cancels_at_the_same_time_is_refunded_once(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.bank.refund(purchase.intent_id)
-    services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+    cancel_and_accept(purchase)
     report(provider)
     assert_cancelled(provider, purchase)
 
@@ -103,5 +104,36 @@ def test_after_shipping_the_bottles_stay_sold_and_a_failed_refund_raises_an_alar
     assert list(alarms()) == ["purchase-needs-person"]
     services.intervene(purchase_id=purchase.pk, event=Event.RESUME, by="1", note="n", now=timezone.now())
     work(waits=True)
-    assert (state_of(purchase), subjects()) == (PurchaseState.REFUNDED, told)
+    assert (state_of(purchase), subjects()) == (PurchaseState.REFUNDED, [*told, "Your refund", FAILED])
     check_books(provider, bottles={item.pk: 3})
+
+
+def test_the_buyers_last_email_is_true_when_a_refund_fails_late_and_is_made_again(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    refund = provider.bank.refund(purchase.intent_id)
+    report(provider)
+    provider.bank.end_refund(refund["id"], "failed")
+    report(provider)
+    assert mail.outbox[-1].subject.startswith(f"{FAILED}: $308.00 for 2 bottles")
+    assert "didn’t reach your card. Our team is taking care of it." in mail.outbox[-1].body
+    send({**provider.bank.events[-1], "id": "evt_again"})
+    work()
+    assert subjects().count(FAILED) == 1
+    provider.bank.refund(purchase.intent_id)
+    report(provider)
+    assert mail.outbox[-1].subject.startswith("Your refund: $308.00")
+    assert len({email.extra_headers["Message-ID"] for email in mail.outbox}) == len(mail.outbox)
+
+
+def test_a_partial_refund_that_fails_late_is_reported_and_not_counted(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    refund = provider.bank.refund(purchase.intent_id, amount=990)
+    report(provider)
+    provider.bank.end_refund(refund["id"], "failed")
+    report(provider)
+    assert mail.outbox[-1].subject.startswith(f"{FAILED}: $9.90 for 2 bottles")
+    assert "Please reply to this email" in mail.outbox[-1].body
+    cancel_and_accept(purchase)
+    work(waits=True)
+    last = [email for email in mail.outbox if email.to == [purchase.buyer.email]][-1]
+    assert last.subject.startswith("Your refund: $308.00") and "We refunded the full amount." in last.body

@@ -39,6 +39,8 @@ def test_each_value_is_in_its_place(kind: Kind, to: str, facts: list[str]) -> No
             card_label="Visa ending in 4242",
             buyer_email="alice@winecellar.example",
             merchant_email="orders@merchant.example",
+            refunded=Decimal("308.00"),
+            last_refund=Decimal("308.00"),
             tracking="1Z999" if kind in (Kind.SHIPPED, Kind.TRACKING) else "",
         )
     )

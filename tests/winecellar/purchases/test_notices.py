@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from jobs.email import transport
 from jobs.errors import RefusedError
+from tests.helpers.pages.forms import open_form
 from tests.helpers.purchases.cast import alarms, buy, buyer, later, stock, upkeep_now, work
 from tests.helpers.purchases.operators import operator
 from tests.helpers.purchases.payouts import paid
@@ -52,7 +53,10 @@ def test_the_buyer_hears_of_each_refund_in_the_dashboard_once(provider: PaymentS
         provider.bank.refund(purchase.intent_id, amount=cents)
         report(provider)
     emails = [email for email in mail.outbox if email.to == [purchase.buyer.email]]
-    assert [email.subject.split()[2] for email in emails] == ["$8.00", "$100.00", "$308.00"]
+    assert [email.subject.split()[2] for email in emails] == ["$8.00", "$92.00", "$208.00"]
+    assert "earlier refunds" not in emails[0].body
+    assert "With our earlier refunds, that makes $100.00." in emails[1].body
+    assert "We had already refunded $100.00 of the $308.00 that you paid" in emails[2].body
     assert len({email.extra_headers["Message-ID"] for email in emails}) == 3
     client.force_login(purchase.buyer)
     assert "We refunded the full amount." in client.get(f"/purchases/{purchase.pk}").text
@@ -75,8 +79,7 @@ def test_a_refused_order_pauses_the_seller_until_the_address_is_corrected(
     assert available_stock(purchase.item.wine_id) == {}
     admin, page = operator("change_seller"), f"/admin/purchases/seller/{purchase.item.merchant_id}/change/"
     assert purchase.reference in admin.get(page).text
-    form = {"merchant": purchase.item.merchant_id, "orders_to": "new@merchant.example"}
-    assert admin.post(page, {**form, "tax_percent": 0, "commission_percent": 0}).status_code == 302
+    assert open_form(admin, page, "Save").send(admin, orders_to="new@merchant.example").status_code == 302
     work()
     assert (mail.outbox[-1].to, mail.outbox[-1].subject[:5]) == (["new@merchant.example"], "Sold:")
     assert (alarms(), len(available_stock(purchase.item.wine_id))) == ({}, 1)

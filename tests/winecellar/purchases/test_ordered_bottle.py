@@ -7,7 +7,7 @@ from django.test import Client
 from pricing.models import Listing, Merchant, Wine
 from tests.helpers.catalogues.price_lists import send
 from tests.helpers.pages.html import Page
-from tests.helpers.purchases.cast import buy, buyer, stock, work
+from tests.helpers.purchases.cast import buy, buyer, cancel_and_accept, stock, work
 from tests.helpers.purchases.pages import shipping_page
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases.models import Purchase, Seller, StockItem
@@ -39,14 +39,16 @@ def test_everybody_sees_the_size_and_the_merchant_their_own_id_and_title(
     work()
     client.force_login(purchase.buyer)
     client.post(f"/purchases/{purchase.pk}/cancel")
+    work()
+    cancel_and_accept(purchase)
     work(waits=True)
     name, own = "Château Lestage 2016 (Magnum, 1.5 l)", "Your ID L-150 Your title Château Lestage 2016 Magnum"
-    assert len(mail.outbox) == 4
+    assert len(mail.outbox) == 5
     for email in mail.outbox:
         assert name in email.subject
         for words in (" ".join(email.body.split()), " ".join(Page(email.alternatives[0][0]).words.split())):
             assert name in words
-            assert (own in words) == (email.to == ["orders@merchant.example"])
+            assert (own in words.replace(":", "")) == (email.to == ["orders@merchant.example"])
     assert own in shipping_page(purchase)
     for page in ("/purchases", f"/purchases/{purchase.pk}"):
         assert name in " ".join(client.get(page).text.split())

@@ -42,15 +42,15 @@ def at(time: datetime) -> str:
 
 def form_of(page: Page) -> dict[str, Any]:
     """Returns the form as a browser would send it."""
-    hidden = {each["name"]: each["value"] for each in page.all("input") if each.get("type") == "hidden"}
-    return {**{name: hidden[name] for name in ORDER_FIELDS}, "is_adult": "on"}
+    hidden = {each["name"]: each.get("value") for each in page.all("input") if each.get("type") == "hidden"}
+    return {**{name: hidden[name] or "" for name in ORDER_FIELDS}, "is_adult": "on"}
 
 
 def test_the_wine_page_links_to_what_can_be_bought(provider: PaymentServer, settings: Any) -> None:
     item = stock(3)
     page = read(Client().get("/wines/wn_4417"))
     assert "Merchant X 3 in stock · checked just now $154.00 Buy here from Merchant X" in page.words
-    assert f"/buy/{item.pk}" in [a.get("href") for a in page.all("a")]
+    assert f"/buy/{item.pk}?price=154.00&currency=USD" in [a.get("href") for a in page.all("a")]
     assert Client().get(f"/buy/{item.pk}").status_code == 302, "who is not signed in signs in first"
     settings.PAYMENTS = None
     assert "Buy" not in read(Client().get("/wines/wn_4417")).words, "without a provider nothing is sold"
@@ -137,7 +137,7 @@ def test_the_address_is_entered_before_the_first_order_and_saved_for_the_next(pr
     page = read(client.get(f"/buy/{item.pk}"))
     assert "We need your address to calculate the shipping cost." in page.words
     assert "Pay" not in page.words
-    there = f"/purchases/address?next=/buy/{item.pk}"
+    there = f"/purchases/address?next=/buy/{item.pk}%3Fquantity%3D1"
     assert there in [link["href"] for link in page.all("a")]
     assert "This field is required." in read(client.post(there, {**ADDRESS, "city": " "})).words
     answer = client.post(there, {**ADDRESS, "next": f"/buy/{item.pk}"})
@@ -209,6 +209,7 @@ SPOILT = [
     {"ship_to": "Somewhere else"},
     {"ship_to": ""},
     {"currency": "usd"},
+    {"card": "pm_other"},
     {"token": "x"},
     {"token": ""},
     {"quantity": "0"},
@@ -346,7 +347,7 @@ def test_the_pages_make_a_fixed_number_of_queries(provider: PaymentServer, djang
         client.get(f"/purchases/{purchase.pk}")
     with django_assert_num_queries(2 + 1 + 2):  # purchases, card
         client.get("/purchases")
-    with django_assert_num_queries(2 + 1 + 4):  # stock item, its offer, card, whether the address is confirmed
+    with django_assert_num_queries(2 + 1 + 5):  # stock item, its offer, card, open order, confirmed address
         client.get(f"/buy/{item.pk}")
 
 

@@ -101,4 +101,4 @@ def test_the_wines_page_says_which_offers_can_be_bought_here(provider: PaymentSe
     assert here[0].startswith("Merchant X x.example 3 in stock · checked")
     assert here[2] == "Buy here from Merchant X"
     assert there[2] == "Go to shop : La Cave du Pont"
-    assert [link["href"] for link in page.all("a")].count(f"/buy/{item.pk}") == 2
+    assert [link["href"] for link in page.all("a")].count(f"/buy/{item.pk}?price=154.00&currency=USD") == 2

@@ -266,7 +266,7 @@ def test_a_refund_that_fails_at_the_bank_can_be_retried_by_an_operator(provider:
 
 
 @pytest.mark.parametrize("was_sent", [False, True])
-def test_a_refund_that_came_back_and_was_repeated_is_reported_once(provider: PaymentServer, was_sent: bool) -> None:
+def test_a_refund_that_came_back_and_was_repeated_is_reported_again(provider: PaymentServer, was_sent: bool) -> None:
     """If the money comes back while the first email waits, that email is dropped as untrue."""
     purchase = buy(buyer(provider), stock(1))
 
@@ -279,7 +279,7 @@ def test_a_refund_that_came_back_and_was_repeated_is_reported_once(provider: Pay
 
     happen(Event.REFUND_MADE, then_send=was_sent)
     assert happen(Event.REFUND_FAILED) == ["Your refund"] * was_sent
-    assert happen(Event.RESUME, Event.REFUND_MADE) == ["Your refund"]
+    assert happen(Event.RESUME, Event.REFUND_MADE) == ["Your refund"] * (1 + was_sent)
 
 
 @pytest.mark.slow

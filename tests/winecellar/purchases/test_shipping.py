@@ -15,14 +15,16 @@ from django.utils import timezone
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
 from tests.helpers.cast import person, wine
-from tests.helpers.purchases.cast import buy, buyer, check_books, state_of, stock, work
+from tests.helpers.pages.forms import find_form, make_browser, open_form
+from tests.helpers.purchases.cast import alarms, buy, buyer, cancel_and_accept, check_books, state_of, stock, work
+from tests.helpers.purchases.operators import operator
 from tests.helpers.purchases.pages import read, signed_in
-from tests.helpers.purchases.shipping import paid
+from tests.helpers.purchases.shipping import paid, ship
 from tests.helpers.purchases.webhooks import send
 from winecellar.cellars.models import Bottle
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
-from winecellar.purchases import services
+from winecellar.purchases import services, stock_counts
 from winecellar.purchases.emails import SIGNER
 from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.state_machine import Event, PurchaseRefusedError, PurchaseState
@@ -94,24 +96,31 @@ def test_a_merchants_link_does_not_fill_the_buyers_mailbox(provider: PaymentServ
     assert Client().get(link).status_code == 200
 
 
-def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: PaymentServer) -> None:
+def test_a_cancellation_is_refunded_when_the_merchant_says_that_nothing_was_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
     assert "Cancel order" in read(client.get(f"/purchases/{purchase.pk}")).words
     client.post(f"/purchases/{purchase.pk}/cancel")
+    work(waits=True)
+    page = read(client.get(f"/purchases/{purchase.pk}")).words
+    assert "On hold You asked to cancel this order." in page and "Cancel order" not in page
+    assert (provider.bank.refunds, StockItem.objects.get().on_hand) == ({}, 10)
+    (link,) = re.findall(r"https?://[^/]+(/ship/\S+)", str(mail.outbox[-1].body))
+    merchant = make_browser()
+    open_form(merchant, link, "Cancel order").send(merchant)
     assert "We are refunding the full amount." in read(client.get(f"/purchases/{purchase.pk}")).words
     assert StockItem.objects.get().on_hand == 12, "the bottles are for sale again"
     work(waits=True)
     assert state_of(purchase) is PurchaseState.REFUNDED
     assert subjects_to("orders@merchant.example")[1:] == [
-        "Cancelled, please don’t ship: 2 bottles of Ch. Montrose 2016 (75 cl)"
+        "Please don’t ship, the buyer wants to cancel: 2 bottles of Ch. Montrose 2016 (75 cl)",
+        "Cancelled, please don’t ship: 2 bottles of Ch. Montrose 2016 (75 cl)",
     ]
     assert subjects_to("alice@winecellar.example")[1:] == [
         "Your refund: $308.00 for 2 bottles of Ch. Montrose 2016 (75 cl)"
     ]
     page = read(client.get(f"/purchases/{purchase.pk}")).words
-    assert "You cancelled this order. We refunded the full amount." in page and "You cancelled the order" in page
-    link = f"/ship/{SIGNER.sign(purchase.reference)}"
+    assert "You cancelled this order. We refunded the full amount." in page and "You asked to cancel the order" in page
     assert "This order was cancelled. Please don’t send the bottles." in read(Client().get(link)).words
     Client().post(link, {"tracking": "1Z999"})
     purchase.refresh_from_db()
@@ -158,16 +167,111 @@ def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServ
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-def test_a_buyer_cancels_an_order_until_the_shop_confirms_shipping_however_late(provider: PaymentServer) -> None:
+def request_cancellation(provider: PaymentServer) -> Purchase:
     purchase = paid(provider)
-    client = signed_in(person())
-    Purchase.objects.update(created_at=timezone.now() - timedelta(days=300))
-    page = read(client.get(f"/purchases/{purchase.pk}")).words
-    assert "You can cancel until the shop ships the order. You get a full refund." in page
-    client.post(f"/purchases/{purchase.pk}/cancel")
+    for _ in range(2):
+        signed_in(person()).post(f"/purchases/{purchase.pk}/cancel")
+        work()
+    assert len(subjects_to("orders@merchant.example")) == 2
+    return purchase
+
+
+@pytest.mark.parametrize("who", ["merchant", "operator"])
+def test_an_order_that_was_shipped_before_its_cancellation_stands(provider: PaymentServer, who: str) -> None:
+    purchase = request_cancellation(provider)
+    link = f"/ship/{SIGNER.sign(purchase.reference)}"
+    if who == "merchant":
+        Client().post(link, {"tracking": "1Z999"})
+    else:
+        admin, action = operator("resolve_purchase"), f"/admin/purchases/purchase/{purchase.pk}/act/resolve/"
+        open_form(admin, action, "Mark as shipped").send(admin, note="They phoned.")
+    for act in ("cancel", "decline"):  # from a page that was still open
+        Client().post(link, {"act": act})
     work(waits=True)
-    assert state_of(purchase) is PurchaseState.REFUNDED
+    assert "It was too late to cancel it." in mail.outbox[-1].body
+    assert "It was too late to cancel it." in read(signed_in(person()).get(f"/purchases/{purchase.pk}")).words
+    assert (provider.bank.refunds, alarms(timedelta(days=30))) == ({}, {})
     check_books(provider, bottles={purchase.item_id: 12})
+
+
+def test_the_operator_is_told_if_the_merchant_stays_silent_and_can_refund(provider: PaymentServer) -> None:
+    purchase = request_cancellation(provider)
+    assert alarms(timedelta(days=1)) == {}
+    assert alarms(timedelta(days=3))["order-in-doubt"].details == purchase.reference
+    services.intervene(purchase_id=purchase.pk, event=Event.COMPENSATE, by="1", note="n", now=timezone.now())
+    work(waits=True)
+    assert (state_of(purchase), alarms(timedelta(days=3))) == (PurchaseState.REFUNDED, {})
+    assert "You cancelled this order." in read(signed_in(person()).get(f"/purchases/{purchase.pk}")).words
+
+
+def test_the_end_of_a_dispute_does_not_ask_to_ship_what_the_buyer_has_cancelled(provider: PaymentServer) -> None:
+    purchase = request_cancellation(provider)
+    purchase.refresh_from_db()
+    for status in ("needs_response", "won"):
+        provider.bank.dispute(purchase.intent_id, status)
+        send(provider.bank.events[-1])
+        work()
+    assert not any(subject.startswith("Please ship") for subject in subjects_to("orders@merchant.example"))
+    assert "order-in-doubt" in alarms(timedelta(days=3))
+
+
+def test_a_merchant_accepts_no_cancellation_that_nobody_asked_for(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    Client().post(f"/ship/{SIGNER.sign(purchase.reference)}", {"act": "cancel"})
+    assert state_of(purchase) is PurchaseState.COMPLETED
+
+
+@pytest.mark.parametrize("who", ["merchant", "operator"])
+def test_bottles_that_the_merchant_cannot_deliver_are_refunded_and_not_sold_again(
+    provider: PaymentServer, who: str
+) -> None:
+    purchase = paid(provider)
+    if who == "merchant":
+        merchant = make_browser()
+        open_form(merchant, f"/ship/{SIGNER.sign(purchase.reference)}", "Refund the buyer").send(merchant)
+    else:
+        action = f"/admin/purchases/purchase/{purchase.pk}/act/compensate/"
+        operator("compensate_purchase").post(action, {"note": "Broken.", "is_undeliverable": "on"})
+    work(waits=True)
+    (refund,) = [email for email in mail.outbox if email.subject.startswith("Your refund: $308.00")]
+    assert "was cancelled, because the shop can’t deliver it. We refunded the full amount." in refund.body
+    page = read(signed_in(person()).get(f"/purchases/{purchase.pk}")).words
+    assert "The shop can’t deliver this order. We refunded the full amount." in page
+    check_books(provider, bottles={purchase.item_id: 10})
+    item = StockItem.objects.get()
+    assert stock_counts._sold_since({item: purchase.created_at - timedelta(seconds=1)}) == {item.pk: 2}
+
+
+def test_the_merchant_removes_a_wrong_tracking_number(provider: PaymentServer) -> None:
+    merchant, link = make_browser(), f"/ship/{SIGNER.sign(paid(provider).reference)}"
+    open_form(merchant, link, "Confirm shipping").send(merchant, tracking="wrong")
+    work()
+    open_form(merchant, link, "Save tracking number").send(merchant, tracking="")
+    work()
+    assert Purchase.objects.get().tracking == ""
+    assert mail.outbox[-1].subject.startswith("Tracking number removed:")
+    assert "has removed the tracking number" in mail.outbox[-1].body
+
+
+@pytest.mark.parametrize("has_note", [False, True])
+def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: PaymentServer, has_note: bool) -> None:
+    purchase = paid(provider)
+    alice, page = make_browser(person()), f"/purchases/{purchase.pk}"
+    question = open_form(alice, "/cellar", "It arrived").send(alice)
+    assert "Merchant X hasn’t told us that it has shipped this order." in read(question).words
+    assert (Purchase.objects.get().arrived_at, Bottle.objects.count()) == (None, 0)
+    assert find_form(question, "Yes, I have the bottles").send(alice).url == page
+    assert Bottle.objects.update(note="Lovely" if has_note else "") == 1
+    open_form(alice, page, "Undo").send(alice)
+    assert (Purchase.objects.get().is_unshipped, Bottle.objects.count()) == (True, int(has_note))
+    assert "Cancel order" in read(alice.get(page)).words
+
+
+def test_an_arrival_after_shipping_needs_no_question_and_stays(provider: PaymentServer) -> None:
+    purchase, alice = ship(paid(provider)), signed_in(person())
+    for action in ("arrived", "not-arrived"):
+        assert alice.post(f"/purchases/{purchase.pk}/{action}").status_code == 302
+    assert Purchase.objects.get().arrived_at and Bottle.objects.get().quantity == 2
 
 
 def test_our_team_cancels_an_order_that_is_not_shipped(provider: PaymentServer) -> None:
@@ -192,11 +296,13 @@ def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: Pa
         work()
         assert state_of(purchase) is PurchaseState.COMPLETED
         check_books(provider, bottles={purchase.item_id: 12})
-    signed_in(person()).post(f"/purchases/{purchase.pk}/cancel")
+    cancel_and_accept(purchase)
     assert send({**provider.bank.events[-1], "id": "evt_again"}).status_code == 200
     work(waits=True)
     assert state_of(purchase) is PurchaseState.REFUNDED
     assert [str(row.amount) for row in purchase.money.all()] == ["308.00", "50.00", "258.00"]
+    amounts = [subject.split()[2] for subject in subjects_to("alice@winecellar.example")[1:]]
+    assert amounts == ["$50.00"] * is_reported + ["$258.00"]
     check_books(provider, bottles={purchase.item_id: 12})
 
 
@@ -216,14 +322,14 @@ def test_an_order_names_the_producer_and_invents_no_vintage(provider: PaymentSer
     wine(name="Les Clos", producer="Raveneau", vintage=None, vintage_unknown=True, colour="", country="")
     purchase = paid(provider)
     assert purchase.wine_name == "Raveneau Les Clos (75\N{NO-BREAK SPACE}cl)"
-    signed_in(person()).post(f"/purchases/{purchase.pk}/arrived")
+    signed_in(person()).post(f"/purchases/{purchase.pk}/arrived", {"is_sure": "yes"})
     bottle = Bottle.objects.get()
     assert (bottle.vintage, bottle.non_vintage, bottle.colour) == (None, False, "")
 
 
 def test_only_the_buyer_cancels_or_receives_an_order(provider: PaymentServer) -> None:
     purchase = paid(provider)
-    for action in ("cancel", "arrived"):
+    for action in ("cancel", "arrived", "not-arrived"):
         assert signed_in(person("bob")).post(f"/purchases/{purchase.pk}/{action}").status_code == 404
         assert Client().post(f"/purchases/{purchase.pk}/{action}").status_code == 302
     purchase.refresh_from_db()
@@ -255,7 +361,7 @@ def test_of_a_cancellation_and_a_shipment_at_once_exactly_one_wins(provider: Pay
         work()
         now = timezone.now()
         at_once(
-            lambda pk=purchase.pk, now=now: services.cancel_order(buyer=alice, purchase_id=pk, now=now),
+            lambda purchase=purchase: cancel_and_accept(purchase),
             lambda name=purchase.reference, now=now: services.confirm_shipping(reference=name, tracking="", now=now),
         )
         purchase.refresh_from_db()
@@ -272,7 +378,7 @@ def test_what_arrived_is_added_to_the_cellar_once_with_price_and_date(provider: 
     cellar = read(client.get("/cellar")).words
     name = "Ch. Montrose 2016 (75 cl)"
     assert f"On the way {name} It arrived: {name} 2 bottles from Merchant X · Paid" in cellar
-    at_once(*[lambda: signed_in(person()).post(f"/purchases/{purchase.pk}/arrived")] * 3)
+    at_once(*[lambda: signed_in(person()).post(f"/purchases/{purchase.pk}/arrived", {"is_sure": "yes"})] * 3)
     bottle = Bottle.objects.get()
     assert (bottle.quantity, str(bottle.paid), bottle.paid_currency, bottle.store, bottle.wine_id) == (
         *(2, "154.00", "USD"),
@@ -288,7 +394,7 @@ def test_what_arrived_is_added_to_the_cellar_once_with_price_and_date(provider: 
 
 def test_a_full_cellar_keeps_the_order_on_the_way(provider: PaymentServer, settings: Any) -> None:
     settings.CELLAR_MAX_BOTTLES = 1
-    purchase = paid(provider)
+    purchase = ship(paid(provider))
     client = signed_in(person())
     client.post(f"/purchases/{purchase.pk}/arrived")
     assert "Your cellar can hold 1 bottles" in read(client.get(f"/purchases/{purchase.pk}")).words
