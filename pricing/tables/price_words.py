@@ -14,15 +14,16 @@ from pricing.text import fold
 _AMOUNT_AND_WORDS = re.compile(r"([^0-9]{0,10}[0-9](?:[0-9.,'’\s]{0,30}[0-9])?)([^0-9]{2,40})")
 # Not “dozen”, which is also a number, nor “box” or “pack”, which may hold one bottle.
 _CASE = r"case|cs|carton|karton|kiste|caisse|cassa|cartone|caja|doos"
-_UNIT = re.compile(rf"(?:(?:{PER}) |/ ?)(?:(?P<bottle>{BOTTLE})|(?P<case>{_CASE}))|each|ea|")
+_UNIT = re.compile(rf"(?:(?:{PER}) |/ ?)(?:(?P<bottle>{BOTTLE})|(?P<case>{_CASE}))|(?P<each>each|ea)|")
 
 
 class WordedPrice(NamedTuple):
-    """`amount` keeps its currency. `per` is PER_BOTTLE, PER_CASE or ""."""
+    """`amount` keeps its currency. `per` is PER_BOTTLE, PER_CASE or "". “Each” may mean either."""
 
     amount: str
     terms: StatedTerms = NO_TERMS
     per: str = ""
+    says_each: bool = False
 
 
 def split_price_words(cell: str) -> WordedPrice | None:
@@ -49,4 +50,4 @@ def _read_words(words: str) -> WordedPrice | None:
     if unit is None or (terms == NO_TERMS and not unit[0]):
         return None
     per = PER_BOTTLE if unit["bottle"] else PER_CASE if unit["case"] else ""
-    return WordedPrice(currency, terms, per)
+    return WordedPrice(currency, terms, per, says_each=bool(unit["each"]))

@@ -408,6 +408,8 @@ def _read_price_words(price: str, unit: PriceUnit) -> WordedPrice | None:
     worded = split_price_words(price)
     if worded and worded.per and unit.per not in ("", worded.per):
         return None
+    if worded and worded.says_each and unit.per == PER_CASE:  # it may be each bottle of the case
+        return None
     return worded
 
 

@@ -22,6 +22,7 @@ def priced(cell, size="75cl", header="Price"):
     case("per case", priced("300/case", "6/750"), "300 for 6 x 750 ml"),
     case("a case without a count", priced("300/case"), "waits: no count"),
     case("each", priced("25 each"), "25 for 750 ml"),
+    case("each, as in the header", priced("25 ea", "6 x 75cl", "Bottle price"), "25 for 750 ml"),
     case("each of a pack", priced("25 each", "6/750"), "waits: bottle or case", ASKS),
     case("against the answer", priced("25/btl", "6/750"), "25 for 750 ml", chosen_columns=choose(price="price")),
     case("only a sign", priced("25 zł"), "25 PLN for 750 ml"),
@@ -38,6 +39,8 @@ def test_known_words_after_a_price_count_for_its_row(data, settings, expected):
         *map(priced, ("from 25 IB", "25 per bottle 税抜", "25 € $ IB", "£25 € IB")),
         priced("25 per bottle", "6 x 75cl", "Case price"),
         "Wine;Price;Sale price | Barolo 2019;25 IB;20 DP",
+        priced("25 each", "6 x 75cl", "Case price"),
+        "Wine;Price | Cases of 6; | Barolo 2019;25 each",
     ],
 )
 def test_other_words_and_contradictions_reject_the_row(text):
