@@ -24,6 +24,9 @@ _AMOUNT = re.compile(
         (?P<after>[^0-9]*)""",
     re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
+# Parker's points and grams of residual sugar. No bottle costs so few rupiahs or rupees.
+_SMALL = r"(?:100|[1-9][0-9]?(?:[.,][0-9])?)"
+_POINTS_OR_SUGAR = re.compile(rf"r[ps]\.? ?{_SMALL}|{_SMALL} ?r[ps]\.?", re.IGNORECASE)
 # A number that needs no other to be understood: thousands in groups of three, and at most two decimals.
 NUMBER = re.compile(
     r"(?<![0-9])(?P<whole>[1-9][0-9]{0,2}(?P<separator>[., '’])[0-9]{3}(?:(?P=separator)[0-9]{3})*|[0-9]+)"
@@ -61,8 +64,9 @@ class AmountText(NamedTuple):
 
 def split_amount(text: str) -> AmountText | None:
     """Splits a text that is one amount, such as a cell. Returns None if it has no number, or more than one."""
-    parts = _AMOUNT.fullmatch(text.translate(_PLAIN_MARKS).strip())
-    if parts is None:
+    plain = text.translate(_PLAIN_MARKS).strip()
+    parts = _AMOUNT.fullmatch(plain)
+    if parts is None or _POINTS_OR_SUGAR.fullmatch(plain):
         return None
     number = parts["number"] + (parts["mark_without_cents"] or "")
     return AmountText(parts["before"].strip(), number, parts["after"].strip())

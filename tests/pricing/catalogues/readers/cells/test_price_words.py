@@ -71,6 +71,12 @@ def test_a_local_sign_names_its_currency_unless_several_have_it(data, settings, 
     assert read_offers(data, **settings) == expected
 
 
+@pytest.mark.parametrize("cell", ["95 RP", "RP 100", "RP92", "4.5 RS", "RS 12"])
+def test_points_and_residual_sugar_are_no_rupiahs_and_rupees(cell):
+    assert read_offers(lines(f"Wine;Info;£ | Barolo 2019;{cell};120")) == ["120 GBP for 750 ml"]
+    assert read_offers(lines(priced(cell)), currency="INR") == ["rejected: price"]
+
+
 def test_a_local_sign_in_a_header_is_no_currency():
     assert read_offers(lines(priced("120", header="Price RM"))) == ["120 for 750 ml"]
 
