@@ -185,7 +185,9 @@ class PreviewForms:
         return len(self.sheets) < len(self.all_sheets)
 
     def imports_nothing(self) -> bool:
-        return not self.has_other_sheets() and not any(form.is_imported() for form in self.sheets)
+        """Returns whether all sheets are left out. A feed in XML has none."""
+        is_whole_table = bool(self.sheets) and not self.has_other_sheets()
+        return is_whole_table and not any(form.is_imported() for form in self.sheets)
 
     def is_open(self) -> bool:
         """Returns whether a question has to be answered before the list can be published."""

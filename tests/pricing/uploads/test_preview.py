@@ -110,6 +110,16 @@ def test_a_list_whose_columns_we_do_not_know_asks_for_them(operator):
     assert offers() == ["14.00 EUR included", "60.00 EUR included"]
 
 
+def test_a_feed_in_xml_is_published_although_it_has_no_sheet(operator):
+    item = "<g:id>1</g:id><title>Marten Rioja 2018</title><g:price>14.00 EUR</g:price>"
+    feed = f'<rss xmlns:g="http://base.google.com/ns/1.0"><channel><item>{item}</item></channel></rss>'
+    page = publish(upload(operator, feed.encode(), name="feed.xml"), tax="included")
+    assert offers() == ["14.00 EUR included"]
+
+    publish(press(page, "Change answers"), tax="excluded")
+    assert offers() == ["14.00 EUR excluded"]
+
+
 def test_a_sheet_that_repeats_another_needs_a_decision(operator):
     head = ["Wine", "Price incl. VAT (EUR)"]
     data = workbook([head, ["Marten Rioja 2018", 14]], [head, ["Marten Rioja 2018", 9]])
