@@ -16,11 +16,11 @@ from django.forms.boundfield import BoundWidget
 
 from pricing.catalogues import example_offers, sheet_summaries
 from pricing.catalogues.column_choices import SheetChoice
-from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
+from pricing.catalogues.readers.columns.kinds import IDENTIFYING, LABELS, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.column_choice import ColumnChoiceForm
-from pricing.tables.columns import Column, Evidence
+from pricing.tables.columns import Column, Evidence, Kind
 from pricing.tables.headers import PER_BOTTLE, PER_CASE
 from pricing.tables.sheets import Row
 
@@ -65,8 +65,7 @@ class SheetForm(ColumnChoiceForm):
         columns = sorted((*always, *self.part), key=lambda column: column.place)
         examples = zip_longest(*(column["examples"] for column in sheet["columns"]), fillvalue="")
         rows = [Row(0, list(cells)) for cells in examples]
-        kinds = [replace(kind, several=kind.key in SEVERAL_KINDS) for kind in TABLES[Format(sheet["format"])].kinds]
-        super().__init__(data, columns=columns, rows=rows, kinds=kinds, prefix=prefix)
+        super().__init__(data, columns=columns, rows=rows, kinds=_list_kinds(sheet), prefix=prefix)
         self.fields["unit"] = forms.ChoiceField(
             choices=list(UNIT_LABELS.items()), widget=forms.RadioSelect, initial=self.saved_answer, required=False
         )
@@ -149,6 +148,12 @@ class SheetForm(ColumnChoiceForm):
         kinds = {column.kind for column in self._list_columns() or ()}
         price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
         return price_kind in (*self.open_kinds, KIND_OF_ANSWER[answer])
+
+
+def _list_kinds(sheet: StoredSheet) -> list[Kind]:
+    """Returns the kinds of the sheet's format. One that only this format has says itself whether it may repeat."""
+    kinds = TABLES[Format(sheet["format"])].kinds
+    return [replace(kind, several=kind.key in SEVERAL_KINDS) if kind.key in LABELS else kind for kind in kinds]
 
 
 def _has_bottle_price(columns: Sequence[Column]) -> bool:

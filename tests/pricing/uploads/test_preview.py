@@ -120,6 +120,12 @@ def test_a_feed_in_xml_is_published_although_it_has_no_sheet(operator):
     assert offers() == ["14.00 EUR excluded"]
 
 
+def test_a_shops_export_keeps_its_several_columns_of_one_kind(operator):
+    head = "ID,Type,Name,Regular price,Attribute 1 name,Attribute 1 value(s)"
+    publish(upload(operator, csv("7,simple,Marten Rioja 2018,30,Size,1.5L", head=head)), **IN_EUROS_WITH_TAX)
+    assert (offers(), Listing.objects.get().size_ml) == (["30.00 EUR included"], 1500)
+
+
 def test_a_sheet_that_repeats_another_needs_a_decision(operator):
     head = ["Wine", "Price incl. VAT (EUR)"]
     data = workbook([head, ["Marten Rioja 2018", 14]], [head, ["Marten Rioja 2018", 9]])
