@@ -76,7 +76,7 @@ class AskingSheetForm(SheetForm):
             assert isinstance(select, forms.ChoiceField)
             select.choices = [(OPEN, labels.CHOOSE), *select.choices]  # type: ignore[misc]
             select.initial = OPEN
-        if sheet["is_in_question"]:
+        if sheet["is_in_question"] or self.add_prefix("verdict") in self.data:  # or it was, on the page that was sent
             self.fields.pop("is_read", None)
             self.fields["verdict"] = forms.ChoiceField(
                 choices=list(labels.SHEET_ANSWERS.items()), widget=forms.RadioSelect, error_messages=REQUIRED

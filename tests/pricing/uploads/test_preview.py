@@ -135,6 +135,15 @@ def test_a_sheet_that_repeats_another_needs_a_decision(operator):
     assert offers() == ["14.00 EUR included"]
 
 
+@pytest.mark.parametrize(("first", "second", "count"), [("no", "yes", 3), ("yes", "no", 2)])
+def test_the_decision_about_a_sheet_counts_also_from_the_page_that_first_asked(operator, first, second, count):
+    rows = [["Wine", "Price incl. VAT (EUR)"], ["Marten Rioja 2018", 14], ["Hollin Barolo 2019", 60]]
+    preview = upload(operator, workbook(rows, [*rows, ["Falk Riesling 2020", 9]]), name="list.xlsx")
+    press(preview, "Show offers", **{"sheet1-verdict": first})
+    publish(preview, **{"sheet1-verdict": second})
+    assert len(offers()) == count
+
+
 @pytest.mark.parametrize(
     ("data", "message"),
     [
