@@ -24,6 +24,7 @@ ANSWERS_MISSING = "Nothing was published. Please answer the questions below."
 NO_SHEET = "Nothing was published. Choose at least one sheet to import."
 
 CHECK_OFFERS = "Nothing has changed yet. Check the preview with your answers, and then publish."
+READ_AGAIN = "The merchant’s settings or prices have changed meanwhile. Check this new preview, and then publish."
 PUBLISHING = "We are publishing “{name}”."
 UNCHANGED = "This list is already published with these answers."
 DISCARDED = "The preview was discarded. Nothing has changed."

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import marshal
 import time
 from collections.abc import Callable, Iterator
@@ -37,6 +39,7 @@ class DraftResult:
     """What a draft would publish. `without_offer` has a count and an example for each reason.
 
     `needs_…`: the file does not say it. `listed` counts the rows of the merchant's last list, `kept` those still there.
+    `basis` is a digest of the merchant's settings with which it was read.
     """
 
     error: str = ""
@@ -48,6 +51,7 @@ class DraftResult:
     needs_tax: bool = False
     listed: int = 0
     kept: int = 0
+    basis: str = ""
 
 
 class _TooLongError(Exception):
@@ -69,6 +73,19 @@ def answered_settings(draft: CatalogueFile) -> CatalogueSettings:
         for name, value in draft.preview["answers"].items():
             setattr(stored, name, value)
     return stored
+
+
+def is_outdated(draft: CatalogueFile) -> bool:
+    """Returns whether the merchant's settings have changed since the draft was read. Each whole list changes them."""
+    result = load_result(draft)
+    return result is not None and result.basis != _digest(answered_settings(draft))
+
+
+def _digest(stored: CatalogueSettings) -> str:
+    merchant = stored.merchant
+    values = [each.value_from_object(stored) for each in CatalogueSettings._meta.fields]
+    values += [merchant.currency, merchant.tax, merchant.default_size_ml]
+    return hashlib.sha256(json.dumps(values, sort_keys=True, default=str).encode()).hexdigest()
 
 
 def read_soon(draft: CatalogueFile) -> None:
@@ -104,9 +121,10 @@ def read_draft(file_id: int) -> None:
 def _read(draft: CatalogueFile, progress: Progress) -> None:
     assert draft.preview is not None
     trial = copy(draft)
+    stored = answered_settings(draft)
     sheets = []
     try:
-        trial.settings = row_source.snapshot_settings(answered_settings(draft), charset=draft.charset)
+        trial.settings = row_source.snapshot_settings(stored, charset=draft.charset)
         reader = CatalogueReader(trial, is_preview=True)
         try:
             result = _count_offers(trial, reader, progress)
@@ -117,6 +135,7 @@ def _read(draft: CatalogueFile, progress: Progress) -> None:
     except row_source.FileRefusedError as refusal:
         result = DraftResult(error=str(refusal))
 
+    result.basis = _digest(stored)
     with_same_answers = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
     draft.sheets, draft.preview = sheets, {**draft.preview, "result": asdict(result)}
     with_same_answers.update(sheets=draft.sheets, preview=draft.preview, seen=0)

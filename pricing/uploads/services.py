@@ -84,16 +84,25 @@ def answer(draft: CatalogueFile, answers: Answers, asked: Asked) -> None:
     _begin(draft, {**draft.preview["answers"], **answers}, asked, adds_merchant=draft.preview["adds_merchant"])
 
 
+def read_again_if_outdated(draft: CatalogueFile) -> bool:
+    """Returns whether its preview no longer showed what it would publish."""
+    assert draft.preview is not None
+    if not previews.is_outdated(draft):
+        return False
+    answer(draft, {}, draft.preview["asked"])
+    return True
+
+
 def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool) -> None:
     draft.preview = {"answers": dict(answers), "asked": dict(asked), "adds_merchant": adds_merchant}
     if CatalogueFile.objects.filter(pk=draft.pk, queued=False).update(preview=draft.preview):
         previews.read_soon(draft)
 
 
-def publish(draft: CatalogueFile, *, now: datetime) -> bool:
+def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
     """Saves the answers for all the merchant's files, and has the draft imported. Raises DraftError.
 
-    Returns False if somebody else has changed, published or discarded it meanwhile.
+    Returns the queued file, or None if somebody has changed, published or discarded the draft, or it is outdated.
     """
     assert draft.preview is not None
     later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
@@ -103,14 +112,29 @@ def publish(draft: CatalogueFile, *, now: datetime) -> bool:
 
     with transaction.atomic():
         stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant=draft.merchant)
+        if previews.is_outdated(draft):
+            return None
         unchanged = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
         if not unchanged.update(received_at=now):  # the monitor counts a file's wait from then
-            return False
+            return None
         for name, value in draft.preview["answers"].items():
             setattr(stored, name, value)
         stored.save(update_fields=list(draft.preview["answers"]))
-        files.queue_import(draft)
-    return True
+        file = _make_newest(draft, now=now)
+        files.queue_import(file)
+    return file
+
+
+def _make_newest(draft: CatalogueFile, *, now: datetime) -> CatalogueFile:
+    """Replaces the draft by a copy if a correction has overtaken it, since a merchant's files go by their numbers."""
+    if not files.select_sent().filter(merchant=draft.merchant_id, pk__gt=draft.pk).exists():
+        return draft
+    newest = files.copy(draft, as_of=draft.as_of, now=now, keeps_content=False)
+    assert newest is not None  # a draft keeps its content
+    newest.preview, newest.sheets = draft.preview, draft.sheets
+    newest.save(update_fields=["preview", "sheets"])
+    CatalogueFile.objects.filter(pk=draft.pk).delete()
+    return newest
 
 
 def discard(draft: CatalogueFile) -> None:

@@ -67,6 +67,8 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
     is_sent = request.method == "POST" and request.POST.get("act") != "discard"
     if not (file.is_draft or is_sent) and (current := column_choices.find_current(file)) != file:
         return redirect("list-preview", current.pk) if current.preview else redirect("list-merchant", file.merchant_id)
+    if file.is_draft and not is_sent and services.read_again_if_outdated(file):
+        messages.info(request, labels.READ_AGAIN)
     result = previews.load_result(file)
     problem = services.find_problem(file)
     if result is None or problem:
@@ -89,6 +91,7 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
 def _take_answers(request: HttpRequest, file: CatalogueFile, forms: PreviewForms) -> HttpResponse:
     """Publishes only what the page has shown. Other answers lead to a new preview."""
     answers, now = forms.changed_answers(), timezone.now()
+    is_agreed = request.POST.get("act") == "publish" and not forms.is_open()
     try:
         if answers:
             if file.is_draft:
@@ -99,8 +102,8 @@ def _take_answers(request: HttpRequest, file: CatalogueFile, forms: PreviewForms
         elif not file.is_draft:
             messages.info(request, labels.UNCHANGED)
             return redirect("list-merchant", file.merchant_id)
-        elif request.POST.get("act") == "publish" and not forms.is_open() and services.publish(file, now=now):
-            log_action(request, file, "Published.")
+        elif is_agreed and (published := services.publish(file, now=now)):
+            log_action(request, published, "Published.")
             messages.success(request, labels.PUBLISHING.format(name=file.name))
             return redirect("list-merchant", file.merchant_id)
     except services.DraftError as error:

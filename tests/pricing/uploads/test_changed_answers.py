@@ -27,6 +27,7 @@ from tests.helpers.pages.forms import find_form
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 CASE_OF_SIX = csv("Clos Neuf Rouge 2016,6,120.00", head="Wine,Pack,Price")
+RIOJA = csv("Marten Rioja 2018,14", head="Wine,Price")
 BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
 
 
@@ -87,6 +88,29 @@ def test_the_last_list_is_kept_so_that_its_answers_can_be_changed_months_later(o
 
     publish(press(page, "Change answers"), **BOTTLE)
     assert offers() == ["126.00 EUR included"]
+
+
+@pytest.mark.parametrize("is_reloaded", [True, False])
+def test_a_preview_is_read_again_if_the_merchants_settings_have_changed(operator, shop, is_reloaded):
+    preview = upload(operator, RIOJA)
+    CatalogueSettings.objects.update(unit="cents")
+    page = reload(preview) if is_reloaded else press(preview, "Publish prices")
+    assert (labels.READ_AGAIN in page.text, "$0.14" in page.text) == (True, True)
+    assert CatalogueFile.objects.get().is_draft
+    assert labels.READ_AGAIN not in reload(page).text
+
+
+def test_a_preview_that_waited_while_the_last_list_was_corrected_becomes_the_last_list(operator):
+    page = publish(upload(operator, RIOJA, name="may.csv"), **IN_EUROS_WITH_TAX)
+    june = upload(operator, RIOJA.replace(b"14", b"15"), name="june.csv")
+    publish(press(page, "Change answers"), currency="GBP")
+    june = reload(june)
+    assert "£15.00" in june.text
+
+    page = publish(june)
+    assert "Changes in june.csv" in page.text
+    publish(press(page, "Change answers"), tax="excluded")
+    assert offers() == ["15.00 GBP excluded"]
 
 
 def test_a_preview_is_not_published_after_a_newer_list(operator, shop):
