@@ -38,7 +38,10 @@ def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     """Returns whether a person's answer changes how the last imported file, or one of its sheets, is read."""
     if last is None or file.late:
         return False
-    if file.is_sent and file.sha256 == last.sha256 and _meaning_of_prices(file) != _meaning_of_prices(last):
+    replaced = _find_replaced_meanings(file, last)
+    if file.is_sent and file.sha256 == last.sha256 and replaced:
+        return True
+    if file.preview and any(replaced.values()):  # an operator has changed an earlier answer in this list's preview
         return True
     if _choices(file) == _choices(last):
         return False
@@ -46,9 +49,14 @@ def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     return any(_differs(sheet, before[sheet["name"]]) for sheet in file.sheets or () if sheet["name"] in before)
 
 
-def _meaning_of_prices(file: CatalogueFile) -> list[str]:
+def _meaning_of_prices(file: CatalogueFile) -> dict[str, str]:
     settings = (file.settings or {}).get("file", {})
-    return [settings.get(name, "") for name in ("currency", "tax", "decimal_sign")]
+    return {name: settings.get(name, "") for name in ("currency", "tax", "decimal_sign")}
+
+
+def _find_replaced_meanings(file: CatalogueFile, last: CatalogueFile) -> dict[str, str]:
+    """Returns those of the last file's currency, tax and decimal sign that differ from this file's."""
+    return dict(_meaning_of_prices(last).items() - _meaning_of_prices(file).items())
 
 
 def _choices(file: CatalogueFile) -> tuple[Any, ...]:
@@ -105,9 +113,14 @@ def remove_wrong_prices(file: CatalogueFile, *, now: datetime) -> None:
 
 def _find_misread_files(file: CatalogueFile) -> list[CatalogueFile]:
     """Returns the file before a correction, and those before it that had the same columns and were read alike."""
-    earlier = imported_files(file.merchant_id).only("as_of", "received_at", "sheets")
+    earlier = imported_files(file.merchant_id).only("as_of", "received_at", "sheets", "settings")
     last = earlier[0]
-    return list(takewhile(lambda other: _read_columns(other) == _read_columns(last), earlier.iterator()))
+    wrong = _find_replaced_meanings(file, last) if _choices(file) == _choices(last) else {}
+
+    def is_read_alike(other: CatalogueFile) -> bool:
+        return _read_columns(other) == _read_columns(last) and wrong.items() <= _meaning_of_prices(other).items()
+
+    return list(takewhile(is_read_alike, earlier.iterator()))
 
 
 def _read_columns(file: CatalogueFile) -> set[tuple[str, str]]:

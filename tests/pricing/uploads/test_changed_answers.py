@@ -63,6 +63,29 @@ def test_after_back_another_answer_corrects_the_offers(operator, first, second, 
     assert len(set(PriceHistory.objects.values_list("price_usd"))) == 1
 
 
+def test_another_currency_with_the_next_list_is_a_correction(operator):
+    publish(upload(operator, RIOJA), currency="EUR", tax="included")
+    run_pending()
+    publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="SEK")
+    assert (offers(), HeldPrice.objects.count()) == (["15.00 SEK included"], 0)
+    assert CatalogueFile.objects.latest("pk").is_correction
+
+
+def test_a_first_answer_with_a_later_list_corrects_nothing(operator):
+    publish(upload(operator, RIOJA.replace(b"Price", b"Price incl. VAT (EUR)")))
+    publish(upload(operator, RIOJA), **IN_EUROS_WITH_TAX)
+    assert not CatalogueFile.objects.latest("pk").is_correction
+
+
+def test_a_corrected_currency_leaves_the_history_of_lists_that_had_the_right_one(operator):
+    publish(upload(operator, RIOJA), **IN_EUROS_WITH_TAX)
+    page = publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="GBP")
+    run_pending()
+    publish(press(page, "Change answers"), currency="EUR")
+    run_pending()
+    assert set(PriceHistory.objects.values_list("native_price", "native_currency")) == {(14, "EUR"), (15, "EUR")}
+
+
 def test_the_same_answers_after_back_import_nothing(operator):
     preview = upload(operator, CASE_OF_SIX)
     publish(preview, **IN_EUROS_WITH_TAX, **CASE)
