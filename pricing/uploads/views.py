@@ -72,7 +72,8 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
     result = previews.load_result(file)
     problem = services.find_problem(file)
     if result is None or problem:
-        return render(request, "uploads/reading.html", {"file": file, "problem": problem})
+        context = {"file": file, "problem": problem, "missing_worker": selectors.describe_missing_worker()}
+        return render(request, "uploads/reading.html", context)
 
     data = request.POST if is_sent else None
     forms = PreviewForms(
@@ -126,6 +127,8 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
         "progress": report.progress(last) if last else None,
         "offline_count": missing_rows.awaiting_answer().filter(merchant=merchant_id).count(),
     }
+    if last and last.status == CatalogueFile.Status.UPLOADED:
+        context["missing_worker"] = selectors.describe_missing_worker()
     if imported:
         page = Paginator(selectors.select_without_offer(imported), PAGE_SIZE).get_page(request.GET.get("page"))
         rejected_count = imported.unread + imported.rejected

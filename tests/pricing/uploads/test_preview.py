@@ -2,6 +2,7 @@
 
 import pytest
 
+from jobs.processes import registry
 from jobs.testing import run_pending
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
 from pricing.uploads import labels, previews
@@ -206,6 +207,16 @@ def test_a_worker_reads_a_long_file(operator, monkeypatch):
     run_pending()
     publish(reload(page))
     assert len(offers()) == 2
+
+
+@pytest.mark.parametrize("has_worker", [True, False])
+def test_the_pages_that_wait_say_so_if_no_worker_is_running(operator, monkeypatch, has_worker):
+    if has_worker:
+        registry.register_process("worker", "host:1")
+    importing = press(upload(operator, CLEAR), "Publish prices")
+    monkeypatch.setattr(previews, "BYTES_IN_REQUEST", 0)
+    for page in (importing, upload(operator, PLAIN)):
+        assert ("No worker is running" in page.text) is not has_worker
 
 
 def test_a_long_file_that_is_bad_gets_its_message_on_the_page_that_waits(operator, monkeypatch):
