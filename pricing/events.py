@@ -40,6 +40,7 @@ CHECK_PRODUCTS = "check_products"  # a command: ask such a shop for the products
 READ_PAGE = "read_page"  # a command: read a product page that a user added for an alert
 
 CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed
+READ_AGAIN = "columns"  # its value if a price list was misread. Otherwise that is the ID of an operator's correction
 # On the events of an offer that lapses, and of its return: when we ended it, by our clock.
 LAPSE_ATTRIBUTE = "lapsed"
 AFTER_LAPSE_ATTRIBUTE = "after_lapse"  # on the event of a lapsed offer that turns out to be sold out

@@ -15,6 +15,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.events import (
     AVAILABILITY_TYPES,
     CORRECTION_ATTRIBUTE,
+    READ_AGAIN,
     RETURN_ATTRIBUTE,
     WINE_CORRECTED,
     WINE_INDEXED,
@@ -51,6 +52,7 @@ class OfferEvent(NamedTuple):
     is_return: bool = False
     is_correction: bool = False
     lapsed_at: datetime | None = None
+    is_read_again: bool = False  # the correction is that of a misread price list
 
     @property
     def is_first_price(self) -> bool:
@@ -122,6 +124,7 @@ def read_offer_event(message: Message) -> OfferEvent:
         is_return=is_return or lapsed_at is not None,
         is_correction=CORRECTION_ATTRIBUTE in message.attributes,
         lapsed_at=lapsed_at,
+        is_read_again=message.attributes.get(CORRECTION_ATTRIBUTE) == READ_AGAIN,
     )
 
 

@@ -121,8 +121,13 @@ def _find_trigger_of_wines(
     if alert.is_pending and (not alert.has_matches or (best and best.origin is PriceOrigin.INDEX)):
         return None
     if not alert.has_matches and not (alert.target and memory.is_met):  # matching/corrections.py adjusts these
-        triggers = [trigger for trigger in triggers if trigger.occasion is not Occasion.CORRECTION]
+        triggers = [each for each in triggers if each.occasion is not Occasion.CORRECTION or _may_meet(alert, each)]
     return triggers[0] if triggers else None
+
+
+def _may_meet(alert: LockedAlert, correction: Trigger) -> bool:
+    """Returns whether a misread list's right price may reach the alert's target. No other event would tell it."""
+    return bool(alert.target and correction.offer and correction.offer.is_read_again)
 
 
 def _concerned_wines(alert: LockedAlert, wines: AlertWines, market: WineMarket) -> Sequence[str]:

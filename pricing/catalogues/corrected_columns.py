@@ -49,6 +49,12 @@ def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     return any(_differs(sheet, before[sheet["name"]]) for sheet in file.sheets or () if sheet["name"] in before)
 
 
+def changes_amounts(file: CatalogueFile, last: CatalogueFile) -> bool:
+    """Returns whether the file replaces the last one's currency or decimal sign, so that their prices don't compare."""
+    replaced = _find_replaced_meanings(file, last)
+    return bool(replaced.get("currency") or replaced.get("decimal_sign"))
+
+
 def _meaning_of_prices(file: CatalogueFile) -> dict[str, str]:
     settings = (file.settings or {}).get("file", {})
     return {name: settings.get(name, "") for name in ("currency", "tax", "decimal_sign")}

@@ -3,14 +3,16 @@
 from datetime import timedelta
 
 import pytest
+from django.core import mail
 from django.db.models import F
 from django.utils import timezone
 
 from jobs.testing import run_job, run_pending
 from pricing import labels as pricing_labels
 from pricing.catalogues import importer
-from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, HeldPrice, Merchant, PriceHistory
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, HeldPrice, Merchant, PriceHistory, Wine
 from pricing.uploads import labels
+from tests.helpers import cast
 from tests.helpers.catalogues.columns import open_choice
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.uploading import (
@@ -69,6 +71,23 @@ def test_another_currency_with_the_next_list_is_a_correction(operator):
     publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="SEK")
     assert (offers(), HeldPrice.objects.count()) == (["15.00 SEK included"], 0)
     assert CatalogueFile.objects.latest("pk").is_correction
+
+
+@pytest.mark.parametrize("is_next_list", [True, False])
+def test_the_step_to_another_currency_is_no_drop_but_may_reach_a_target(operator, is_next_list):
+    page = publish(upload(operator, RIOJA), currency="GBP", tax="included")
+    run_pending()
+    cast.alert(None, wine=Wine.objects.get(), kind="any", owner="alice")
+    cast.alert("17.00", wine=Wine.objects.get(), owner="bob")
+    cast.alert("12.00", wine=Wine.objects.get(), owner="charlie")
+    run_pending()
+    mail.outbox = []
+
+    preview = upload(operator, RIOJA.replace(b"14", b"15")) if is_next_list else press(page, "Change answers")
+    publish(preview, currency="EUR")
+    run_pending()
+    assert [email.to for email in mail.outbox] == [[cast.person("bob").email]]
+    assert "down" not in mail.outbox[0].subject
 
 
 def test_a_first_answer_with_a_later_list_corrects_nothing(operator):
