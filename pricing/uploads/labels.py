@@ -14,6 +14,7 @@ CHOOSE = "Choose…"
 CHOOSE_KIND = "Choose what this column is, or “Not used”."
 CHOOSE_ANSWER = "Choose an answer."
 SHEET_ANSWERS = {"yes": "Import these rows as they are", "no": "Leave them out"}
+NEW_SHEET = "Should this new sheet be imported? You left out “{left_out}”, which this file no longer has."
 WHICH_CURRENCY = "Which currency are the prices in?"
 IS_TAX_INCLUDED = "Do the prices include VAT or sales tax?"
 TAX_ANSWERS = {"included": "Yes, they include it", "excluded": "No, it is added"}

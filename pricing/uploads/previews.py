@@ -130,6 +130,7 @@ def _read(draft: CatalogueFile, progress: Progress) -> None:
             result = _count_offers(trial, reader, progress)
         finally:
             sheets = reader.sheets()
+        _ask_about_new_sheets(sheets, reader.last_file, stored)
     except row_source.DecimalSignError as error:
         result = DraftResult(unclear_prices=error.cells)
     except row_source.FileRefusedError as refusal:
@@ -139,6 +140,18 @@ def _read(draft: CatalogueFile, progress: Progress) -> None:
     with_same_answers = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
     draft.sheets, draft.preview = sheets, {**draft.preview, "result": asdict(result)}
     with_same_answers.update(sheets=draft.sheets, preview=draft.preview, seen=0)
+
+
+def _ask_about_new_sheets(sheets: list[dict[str, Any]], last: CatalogueFile | None, stored: CatalogueSettings) -> None:
+    """Asks whether to import each new sheet if one that was left out is gone, since it may only have another name."""
+    last_names = {sheet["name"] for sheet in (last and last.sheets) or ()}
+    left_out = {name for name, kinds in stored.chosen_columns.items() if kinds is None}
+    gone = (last_names & left_out) - {sheet["name"] for sheet in sheets}
+    for sheet in sheets:
+        is_new = sheet["name"] not in last_names and sheet["name"] not in stored.chosen_columns
+        if gone and is_new and not sheet["skipped"]:
+            sheet["questions"].append(labels.NEW_SHEET.format(left_out=min(gone)))
+            sheet["is_in_question"] = True
 
 
 def _count_offers(trial: CatalogueFile, reader: CatalogueReader, progress: Progress) -> DraftResult:

@@ -1,5 +1,8 @@
 """An uploaded list shows its offers and all its questions, and changes nothing until it is published."""
 
+import io
+
+import openpyxl
 import pytest
 
 from jobs.processes import registry
@@ -132,6 +135,21 @@ def test_a_sheet_that_repeats_another_needs_a_decision(operator):
     data = workbook([head, ["Marten Rioja 2018", 14]], [head, ["Marten Rioja 2018", 9]])
     preview = upload(operator, data, name="list.xlsx")
     assert labels.CHOOSE_ANSWER in press(preview, "Show offers").text
+    publish(preview, **{"sheet1-verdict": "no"})
+    assert offers() == ["14.00 EUR included"]
+
+
+def test_a_sheet_that_was_left_out_does_not_return_unasked_under_another_name(operator):
+    head = ["Wine", "Price incl. VAT (EUR)"]
+    retail, trade = [head, ["Marten Rioja 2018", 14]], [head, ["Hollin Barolo 2019", 30]]
+    publish(upload(operator, workbook(retail, trade), name="may.xlsx"), **{"sheet1-is_read": []})
+    assert "Publish prices" in upload(operator, workbook(retail, trade, retail[:1]), name="same.xlsx").text
+
+    renamed = openpyxl.load_workbook(io.BytesIO(workbook(retail, trade)))
+    renamed["Sheet 1"].title = "Trade June"
+    renamed.save(june := io.BytesIO())
+    preview = upload(operator, june.getvalue(), name="june.xlsx")
+    assert "Publish prices" not in preview.text
     publish(preview, **{"sheet1-verdict": "no"})
     assert offers() == ["14.00 EUR included"]
 
