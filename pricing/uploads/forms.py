@@ -141,8 +141,10 @@ class PriceQuestionsForm(forms.Form):
             self.fields["decimal_sign"].help_text = labels.DECIMAL_SIGN_HELP.format(
                 cells=" · ".join(result.unclear_prices)
             )
-        if lacks_many_rows(result, stored) and stored.absent in (stored.Absent.LAPSE, stored.Absent.WITHDRAW):
+        ends_missing_rows = stored.absent in (stored.Absent.LAPSE, stored.Absent.WITHDRAW)
+        if ends_missing_rows and (stored.short_files or lacks_many_rows(result, stored)):
             self._ask("short_files", labels.WHOLE_OR_PART, stored.ShortFiles.choices, stored.short_files)
+            self.fields["short_files"].help_text = labels.WHOLE_HELP
 
     def _ask(self, name: str, question: str, choices: Any, answer: str) -> None:
         widget = forms.Select if name == "currency" else forms.RadioSelect

@@ -20,7 +20,8 @@ IS_TAX_INCLUDED = "Do the prices include VAT or sales tax?"
 TAX_ANSWERS = {"included": "Yes, they include it", "excluded": "No, it is added"}
 WHICH_DECIMAL_SIGN = "How are the prices written?"
 DECIMAL_SIGN_HELP = "The file has {cells}."
-WHOLE_OR_PART = "What is this file?"
+WHOLE_OR_PART = "If a file lacks many wines of the last one, what is it?"
+WHOLE_HELP = "Offers that a whole list has ended return only with a file that has them."
 ANSWERS_MISSING = "Nothing was published. Please answer the questions below."
 NO_SHEET = "Nothing was published. Choose at least one sheet to import."
 

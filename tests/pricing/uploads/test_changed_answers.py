@@ -155,6 +155,38 @@ def test_a_preview_that_waited_while_the_last_list_was_corrected_becomes_the_las
     assert offers() == ["15.00 GBP excluded"]
 
 
+WHITES = csv("Falk Riesling 2020,9", "Calmot Chablis 2020,25", head="Wine,Price")
+REDS = csv("Marten Rioja 2018,14", "Hollin Barolo 2019,60", head="Wine,Price")
+
+
+def test_a_changed_answer_leaves_no_price_of_another_part_online(operator):
+    publish(upload(operator, WHITES), **IN_EUROS_WITH_TAX)
+    page = publish(upload(operator, REDS), short_files="parts")
+    publish(press(page, "Change answers"), currency="GBP")
+    assert offers() == ["14.00 GBP included", "60.00 GBP included"]
+
+    publish(upload(operator, WHITES))
+    assert offers() == [f"{price}.00 GBP included" for price in (9, 14, 25, 60)]
+
+
+def test_calling_a_file_a_part_brings_back_no_price_from_before_a_correction(operator, shop):
+    taken(shop, WHITES)
+    taken(shop, REDS, hours=24)
+    publish(press(operator.get("/shops/merchants/mch_1"), "Change answers"), currency="GBP")
+    operator.post("/shops/merchants/mch_1", {"act": "parts"})
+    assert offers() == ["14.00 GBP included", "60.00 GBP included"]
+
+
+@pytest.mark.parametrize(("first", "second", "count"), [("parts", "whole", 2), ("whole", "parts", 4)])
+def test_whole_list_or_part_can_be_changed(operator, first, second, count):
+    publish(upload(operator, WHITES), **IN_EUROS_WITH_TAX)
+    page = publish(upload(operator, REDS), short_files=first)
+    publish(press(page, "Change answers"), short_files=second)
+    assert offers() == ["14.00 EUR included", "60.00 EUR included"]
+    publish(upload(operator, WHITES))
+    assert len(offers()) == count
+
+
 def test_a_preview_is_not_published_after_a_newer_list(operator, shop):
     preview = press(upload(operator, CASE_OF_SIX), "Show offers", **CASE)
     newer = taken(shop, csv("Clos Neuf Rouge 2016,25.00", head="Wine,Price"))
