@@ -147,7 +147,7 @@ def pause_subscription() -> None:
         (redrive_one_subscription, "redrive_too_early", 2),
         (discard, "detect", 0),
         (discard, "discard", 2),
-        (quarantine, "detect", 2),
+        (quarantine, "detect", 0),
         (redrive_in_admin, "detect", 2),
         (stop_in_admin, "redrive", 2),
         (discard_in_admin, "redrive", 0),
@@ -173,4 +173,5 @@ def test_the_demo_ends_well_whatever_its_reader_decides(
     monkeypatch.setattr(walkthrough, before_step, step_after_reader)
     walkthrough.run()
     assert f"The price history has {prices} of" in printed.getvalue()
-    assert not DeadLetter.objects.exclude(waits_from=None).exists()
+    undecided = set(DeadLetter.objects.exclude(waits_from=None).values_list("decision", flat=True))
+    assert undecided == ({"quarantine"} if reader is quarantine else set())

@@ -77,7 +77,12 @@ def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(
         "SECRET_KEY": "of the module",
         "SECRET_KEY_FALLBACKS": [],
         "SERVER_EMAIL": "root@cellar.example",
-        "UPLOAD_LIMITS": {"cellar-import": 50_000_000, "photo-new": 20_000_000, "admin:pricing_cataloguefile_add": 7},
+        "UPLOAD_LIMITS": {
+            "cellar-import": 50_000_000,
+            "photo-new": 20_000_000,
+            "list-upload": 1,
+            "admin:pricing_cataloguefile_add": 7,
+        },
     }
     assert not (tmp_path / "data").exists(), "a site with a key of its own makes none"
 
