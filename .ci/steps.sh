@@ -5,7 +5,7 @@ repeats=()
 
 # step NAME COMMAND…: runs the command, and notes its time and how to repeat what has failed.
 step() {
-  local name=$1 results=var/ci/$1 began=$SECONDS outcome=ok
+  local name=$1 results=var/ci/$1 began=$SECONDS outcome=ok reason
   shift
   mkdir -p "$results"
   if ! RESULTS=$results "$@" 2>&1 | tee "$results/log"; then
@@ -15,10 +15,27 @@ step() {
     else
       repeats+=("$(printf '%q ' "$@")")
     fi
+  elif reason=$(say_why_unchecked "$results"); then
+    skip "$name" "$reason"
+    return
   fi
   summary+=("$(printf '%-12s%-8s%s s' "$name" $outcome $((SECONDS - began)))")
   if [ $outcome = FAILED ]; then
     summary+=("$(list_failures "$results")")
+  fi
+}
+
+# skip NAME REASON: notes that a step has checked nothing. That does not fail the run.
+skip() {
+  summary+=("$(printf '%-12s%s' "$1" "NOTHING CHECKED, since $2")")
+}
+
+# Prints why a step that has not failed has checked nothing. Fails if it has checked something.
+say_why_unchecked() {
+  if [ -e "$1/durations.tsv" ] && ! grep -q $'\tpassed\t' "$1"/*.tsv; then
+    echo "all its tests were skipped"
+  else
+    sed -n 's/^[a-z]*: nothing checked, since //p' "$1/log" | grep .
   fi
 }
 

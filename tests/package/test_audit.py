@@ -74,9 +74,9 @@ def test_a_package_that_the_index_does_not_know_is_named_and_does_not_count_as_a
     ]
 
 
-def test_an_audit_without_any_answer_says_that_it_was_skipped(audit_of):
+def test_an_audit_without_any_answer_says_that_it_has_checked_nothing(audit_of):
     status, lines = audit_of(({"pillow": "12.0"}, [UNKNOWN]), ({"django": "6.1"}, audit.NoDatabaseError("offline")))
 
     assert status == 0
     assert [line.rpartition(": ")[2] for line in lines[:-1]] == ["pillow 12.0", "django 6.1"]
-    assert lines[-1] == "audit: skipped, since none of the 2 packages could be looked up"
+    assert lines[-1] == "audit: nothing checked, since none of the 2 packages could be looked up"

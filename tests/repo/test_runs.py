@@ -102,3 +102,20 @@ def test_ci_runs_all_steps_and_ends_with_one_command_for_their_failures(tmp_path
 
 def test_ci_passes_if_all_steps_do(tmp_path):
     assert run_steps(tmp_path, f"step only {shlex.quote(sys.executable)} -V").returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("script", "outcome"),
+    [
+        ("echo 'audit: nothing checked, since we are offline'", "NOTHING CHECKED, since we are offline"),
+        ("echo 'audit: 0 known vulnerabilities in 2 of 2 packages'", "ok"),
+        (r"printf '1\tskipped\ta\n' > $RESULTS/durations.tsv", "NOTHING CHECKED, since all its tests were skipped"),
+        (r"printf '1\tskipped\ta\n1\tpassed\tb\n' > $RESULTS/durations.tsv", "ok"),
+    ],
+)
+def test_a_step_that_has_checked_nothing_says_so_and_fails_nothing(tmp_path, script, outcome):
+    (tmp_path / "step.sh").write_text(script)
+    done = run_steps(tmp_path, "step first sh step.sh", "skip second 'it is missing'")
+    first, second = done.stdout.splitlines()[-3:-1]
+    assert first.startswith(f"first       {outcome}")
+    assert (second, done.returncode) == ("second      NOTHING CHECKED, since it is missing", 0)

@@ -81,7 +81,8 @@ def audit() -> int:
         pin_count += len(versions)
 
     if not audited_count:
-        print(f"audit: skipped, since none of the {pin_count} packages could be looked up")
+        # .ci/steps.sh looks for these words.
+        print(f"audit: nothing checked, since none of the {pin_count} packages could be looked up")
         return 0
     print(f"audit: {vulnerability_count} known vulnerabilities in {audited_count} of {pin_count} packages")
     return 1 if vulnerability_count else 0
