@@ -17,7 +17,7 @@ from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
 from jobs.lib.logs import Logger
-from jobs.messages import NOT_INHERITED, NewMessage, dumps
+from jobs.messages import NOT_INHERITED, NewMessage, dumps, is_task
 from jobs.queue import declared, notifications, routing
 
 log = Logger(__name__)
@@ -42,7 +42,7 @@ def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) 
 #              first, in the belief that it has seen all lower ones (jobs/worker/partitions.py).
 #   message    inserts the messages. All get the same time, by which a handler can tell whether some of them are still
 #              pending (jobs/queue/progress.py).
-#   routed     pairs each message with every subscription of its type.
+#   routed     pairs each message with every subscription of its type, also if only the code declares that so far.
 #   delivery   inserts a delivery for each pair, in the partition of its key.
 #
 # {first} is usually empty. If an earlier part of the statement locks the keys' rows, ` FROM that_part` runs it first.
@@ -60,7 +60,8 @@ message AS (
 routed AS (
     SELECT s.id AS subscription_id, s.partitions, message.id, message.published_at, message.event_id,
            {routing.salted("message.key", message_id="message.id", salt="s.salt")} AS key
-    FROM message JOIN jobs_subscription s ON s.message_types ? message.type
+    FROM message JOIN jobs_subscription s
+        ON s.message_types ? message.type OR (%(unmigrated)s::jsonb -> s.name) ? message.type
 ),
 delivery AS (
     INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
@@ -120,10 +121,12 @@ def write_messages(
     With the parts before PUBLISHING, it can write a change together with its messages. Returns the number of partitions
     reached, or -1 in a pipeline.
     """
+    types = sorted({message.type for message in messages})  # keep no reference to the messages, which may be many
+    unmigrated = {} if all(map(is_task, types)) else declared.prepare_to_publish()
+    options = {"unmigrated": dumps(unmigrated), "delay": delay.total_seconds(), "priority": priority}
     with tracing.send(messages) as trace:
         rows = dumps([message.as_row(trace) for message in messages])
-        cursor = run(sql, {**parameters, "messages": rows, "delay": delay.total_seconds(), "priority": priority})
-    types = sorted({message.type for message in messages})  # keep no reference to the messages, which may be many
+        cursor = run(sql, {**parameters, **options, "messages": rows})
     transaction.on_commit(lambda: _notify(cursor, types))
     return int(cursor.rowcount)
 
@@ -134,8 +137,6 @@ def _notify(cursor: CursorWrapper, types: Sequence[str]) -> None:
         notifications.notify_workers(reached)
     elif types:
         log.info("outbox.no_subscriber", types=types)
-    subscriptions = {subscription for subscription, _part in reached}
-    declared.warn_of_missed_routes(tuple(types), reached=len(subscriptions))
 
 
 def follow_up(cause: Mapping[str, str], *, caused_by: str) -> dict[str, str]:

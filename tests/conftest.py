@@ -142,6 +142,14 @@ def _quick_to_begin() -> Iterator[None]:
 
 
 @pytest.fixture(scope="session", autouse=True)
+def _as_after_migrate() -> None:
+    """Spares the first test that publishes a query. Another process has migrated its database."""
+    from jobs.queue import declared
+
+    declared.comparison.unmigrated_types = {}
+
+
+@pytest.fixture(scope="session", autouse=True)
 def _long_time_limits() -> Iterator[None]:
     from django.test import override_settings
 

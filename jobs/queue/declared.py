@@ -1,11 +1,11 @@
-"""Keeps the subscriptions in the database as the code declares them, and notices when they are not."""
+"""Keeps the stored subscriptions as the code declares them, and lets publishers make up for a missed `migrate`."""
 
 from __future__ import annotations
 
-import sys
-from functools import lru_cache
+from dataclasses import dataclass
 
-from jobs.conf import settings
+from django.db import transaction
+
 from jobs.lib.database import execute
 from jobs.lib.logs import Logger
 from jobs.messages import is_task
@@ -23,12 +23,26 @@ ORDER BY 1, 2 ON CONFLICT DO NOTHING
 """
 
 
+@dataclass
+class RouteComparison:
+    """What `find_unmigrated_types` has returned in this process, or None before it has compared."""
+
+    unmigrated_types: dict[str, list[str]] | None = None
+
+
+comparison = RouteComparison()
+
+
 def ensure_subscriptions() -> dict[str, int]:
     """Creates missing subscriptions and returns the ids by name. Each worker starts with it.
 
     It changes no existing ones, so that a worker of an earlier release does not undo what newer code has declared.
     """
     ensure_message_partitions()
+    return _create_missing()
+
+
+def _create_missing() -> dict[str, int]:
     routes = load_routes()
     ids = subscription_ids()
     missing = [
@@ -62,6 +76,7 @@ def update_subscriptions() -> None:
         declared = {"message_types": route.subscribed_types, "ordered": route.ordered, "salt": route.salt}
         if any(getattr(subscription, name) != value for name, value in declared.items()):
             Subscription.objects.filter(pk=subscription.pk).update(**declared)
+    comparison.unmigrated_types = {}
 
 
 def find_unmigrated_types() -> dict[str, list[str]]:
@@ -78,19 +93,27 @@ def find_unmigrated_types() -> dict[str, list[str]]:
     return unmigrated
 
 
-@lru_cache(maxsize=1_000)  # so that a process compares once, and warns once
-def warn_of_missed_routes(types: tuple[str, ...], *, reached: int) -> None:
-    """Logs a warning if messages of these types have reached fewer subscriptions than there are routes for them.
+def prepare_to_publish() -> dict[str, list[str]]:
+    """Creates missing subscriptions, and returns the types that each gets from this process besides its stored ones.
 
-    It runs no query. It also imports no handlers, so it does nothing in a web server that has not loaded the routes.
-    The system checks load them for `runserver` and other commands.
+    Call it in the publisher's transaction. It runs no query once one such transaction has committed. The types are not
+    stored, so that a process of an earlier release does not undo what newer code has declared.
     """
-    if all(map(is_task, types)) or settings.QUEUE_ROUTES not in sys.modules:
-        return
-    routes = [name for name, route in load_routes().items() if set(types) & set(route.subscribed_types)]
-    if reached < len(routes):
-        problem = f"Messages reached only {reached} of these routes. Run manage.py migrate."
-        log.warning("route.not_migrated", routes=", ".join(routes), problem=problem)
+    if comparison.unmigrated_types is not None:
+        return comparison.unmigrated_types
+
+    unmigrated = find_unmigrated_types()
+    if unmigrated:
+        _create_missing()
+    transaction.on_commit(lambda: _remember(unmigrated))
+    return unmigrated
+
+
+def _remember(unmigrated: dict[str, list[str]]) -> None:
+    if unmigrated and comparison.unmigrated_types is None:
+        problem = "These routes have changed. They get this process's messages. Run manage.py migrate."
+        log.warning("route.not_migrated", routes=", ".join(unmigrated), problem=problem)
+    comparison.unmigrated_types = unmigrated
 
 
 def subscription_ids() -> dict[str, int]:

@@ -167,5 +167,7 @@ def check_unsubscribed_types(types: Mapping[str, int]) -> Iterator[Condition]:
 
 def check_routes(unmigrated_types: Mapping[str, Iterable[str]]) -> Iterator[Condition]:
     for name, types in unmigrated_types.items():
-        summary = f"Its route declares {', '.join(types)}, but it receives no such messages until you run `migrate`."
+        summary = (
+            f"Its route declares {', '.join(types)}, but older code sends it none of these until you run `migrate`."
+        )
         yield condition("route-not-migrated", name, summary)
