@@ -36,13 +36,14 @@ def shop() -> Iterator[LocalShop]:
 
 @pytest.fixture
 def terminal(tmp_path: Path, shop: LocalShop) -> Iterator[Path]:
-    """The output of `winecellar serve`, with only a database, a port and the shop's address as settings."""
+    """The output of `winecellar serve`, with only a database, a port and local addresses as settings."""
     name, output = f"first_run_{os.getpid()}", tmp_path / "terminal"
     environment = {key: value for key, value in os.environ.items() if key not in SET_FOR_TESTS} | {
         "DJANGO_SETTINGS_MODULE": "winecellar.settings",
         "DATABASE_URL": databases.create(name),
         "BIND": f"127.0.0.1:{free_port()}",
         "ALLOWED_PRIVATE_SERVERS": shop.host,
+        "EXCHANGE_RATES_URL": f"http://{shop.host}/rates.xml",  # no test asks the real bank
         "WEB_CONCURRENCY": "1",
     }
     with output.open("wb") as file:

@@ -21,6 +21,9 @@ class OperatorForm(forms.Form):
     )
     email = address_field()
     password = password_field(new=True)
+    downloads_rates = forms.BooleanField(
+        label="Download exchange rates daily", help_text=labels.RATES_HELP, initial=True, required=False
+    )
 
     def clean_code(self) -> str:
         code: str = self.cleaned_data["code"].rpartition("#")[2]

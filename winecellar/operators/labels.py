@@ -16,6 +16,10 @@ ONLY_PAGES_RUN = "Alerts, emails and search need “manage.py run_worker” too,
 LINKS_LEAD_ELSEWHERE = "Links in emails lead to {site_url}. To change that, set SITE_URL={url} for all commands."
 
 CODE_HELP = "The part after “#” in the link that “winecellar serve” printed."
+RATES_HELP = (
+    "The site gets them from the European Central Bank. Without them, it converts prices by built-in rates, which get "
+    "out of date. You can change this under Shops."
+)
 ENTER_CODE = "Enter the setup code."
 WRONG_CODE = "This link has expired or is incomplete. Use the newest one, or restart the site to get a new link."
 ADDRESS_TAKEN = "This address already has an account. Use another one, or sign in and delete that account first."

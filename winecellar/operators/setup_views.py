@@ -13,6 +13,7 @@ from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods
 
 from pricing.catalogues.files import select_sent
+from pricing.following.sources import rates
 from pricing.following.sources.selectors import shops
 from pricing.following.sources.views import ShopFlow
 from winecellar.accounts import local_browsers
@@ -39,7 +40,10 @@ def create_account(request: HttpRequest) -> HttpResponse:
         return render(request, "operators/setup_done.html", status=410)
     form = OperatorForm(request.POST if request.method == "POST" else None)
     if form.is_valid():
+        downloads_rates = form.cleaned_data.pop("downloads_rates")
         if operator := setup_links.create_operator(**form.cleaned_data):
+            if downloads_rates:
+                rates.subscribe(now=timezone.now())
             login(request, operator, backend=settings.AUTHENTICATION_BACKENDS[0])
             request.session[UNFINISHED] = True
             request.session[PASSWORD_CHOSEN_AT] = timezone.now().timestamp()

@@ -7,6 +7,8 @@ from datetime import timedelta
 import pytest
 from django.test import Client
 
+from jobs.models import Delivery
+from pricing.following.sources import rates
 from pricing.models import PriceSource
 from tests.helpers import cast
 from winecellar.accounts.models import CacheEntry, User
@@ -20,6 +22,18 @@ OLGA = {"email": "Olga@winecellar.example", "password": "a long and new password
 
 def new_code():
     return issue_link().partition("#")[2]
+
+
+@pytest.mark.parametrize("agrees", [True, False])
+def test_the_site_downloads_exchange_rates_unless_its_first_operator_declines(client, agrees):
+    assert re.search(r'name="downloads_rates"[^>]* checked', client.get("/setup").text)
+    answer = {"downloads_rates": "on"} if agrees else {}
+    client.post("/setup", {"code": "wrong", **OLGA, **answer})
+    assert not rates.subscriptions().exists()
+
+    assert client.post("/setup", {"code": new_code(), **OLGA, **answer}).status_code == 302
+    is_queued = Delivery.objects.filter(subscription__name="source-checking").exists()
+    assert (rates.subscriptions().exists(), is_queued) == (agrees, agrees)
 
 
 def test_the_link_works_once_even_if_its_operator_is_gone(client):
