@@ -266,6 +266,8 @@ IN_TITLES = [
     ("Vino Aldana Privada x1.5lt", (1, 1500), "vino aldana privada"),
     ("Vino Aldana 120 x 375 ml", (1, 375), "vino aldana 120"),
     ("Vino Aldana 12 x 375 ml", (12, 375), "vino aldana"),
+    ("Solenne Tawny 12 x 750 ml", (12, 750), "solenne tawny"),
+    ("Solenne Tawny 10 Years 6 x 750 ml", (6, 750), "solenne tawny 10 years"),
     ("Aldana Syrah375ml", (1, 375), "aldana syrah"),
     ("Aldana Syrah bot.37,5cl", (1, 375), "aldana syrah bot."),
     ("Aldana Syrah 2019/375ml", (1, 375), "aldana syrah 2019/"),
@@ -274,6 +276,12 @@ IN_TITLES = [
     ("Lestage Cuvée 12 Un Jour", None, "lestage cuvee 12 un jour"),
     ("Clos Mogador 1999 12 bottles", (12, 750), "clos mogador 1999"),
 ]
+
+
+@pytest.mark.parametrize("title", ["Solenne Tawny 10 x 750 ml", "Solenne Tawny 40 x75cl"])
+def test_the_age_of_a_tawny_is_no_case(title):
+    with pytest.raises(UnclearSizeError, match="one bottle or for several"):
+        find_packing(title)
 
 
 def test_the_examples_are_unique():
