@@ -229,8 +229,8 @@ class ListWait(models.Model):
         default=list, db_default=[], help_text="Earlier appearances, which a whole list must not bring back."
     )
     entered_price = native_price_field("The webhook’s price. Visitors may see another.")
-    # Remove after 0.15.0: 0.14.0 reads these three columns.
     displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
+    # Remove after 0.15.0: 0.14.0 reads these two columns.
     discounted_price = native_price_field("What it has displayed after a plugin’s discount.")
     has_new_details = models.BooleanField(
         default=False, db_default=False, help_text="Whether that price has another name or tax than its listing."

@@ -25,6 +25,7 @@ Each product is in one of these states:
 none     It has no wait, so we believe the list.
 quiet    Its wait remembers what webhooks have replaced, so that a cached list cannot bring that back.
 urgent   The same, and we keep asking the shop. If it is silent, a waiting price hides the offer (`doubted_prices.py`).
+         A higher price also hides it if the shop's whole list lags.
 
 The table has the state that follows each event, and the function of `list_waits.py` that decides:
 

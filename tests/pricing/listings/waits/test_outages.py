@@ -76,6 +76,32 @@ def test_a_shop_that_only_refuses_single_products_keeps_its_offers_while_its_lis
     assert shop.offers() == shop.best_prices()
 
 
+@pytest.mark.parametrize("tax_factor", ["1", "1.2"])
+def test_a_rise_that_a_cached_list_lacks_hides_the_offer_until_the_list_has_it(site, tax_factor):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 40), simple(90, 9, 50)], tax_factor=tax_factor)
+    shop.follow()
+    site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
+    with shop.cached_list():
+        reprice(shop, wine, 45)  # less than the old price with VAT
+        watch(shop, target=shop.shown(Decimal(42)))
+        assert shop.offers().keys() == {ShopWine(9)}
+    shop.pass_minutes(5)
+    assert (shop.offers(), mail.outbox) == (shop.best_prices(), [])
+
+
+@pytest.mark.parametrize("tax_factor", ["1", pytest.param("1.2", marks=pytest.mark.expensive)])
+def test_no_purchase_hides_an_offer_while_the_list_answers(site, tax_factor):
+    shop = followed(site, wine := simple(11, 1, 40), tax_factor=tax_factor)
+    site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
+    for plugin in ("role", "club", None):  # each buyer pays more than the last
+        shop.account = None
+        if plugin:
+            shop.sign_in_with_own_price(plugin)
+        reprice(shop, wine, 30)
+        assert shop.offers() == shop.best_prices()
+        shop.pass_minutes(20)
+
+
 def test_a_dearer_product_of_the_same_wine_does_not_make_a_rise_a_drop(site):
     shop = followed(site, wine := simple(11, 1, 40))
     shop.products.append(simple(12, 1, 50))
@@ -271,8 +297,7 @@ def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
                 shop.check()
                 if outage == shop.failing_list and chance.random() < 0.5:
                     pass_half_an_hour(shop)
-                if outage == shop.failing_list:  # a cached list answers, so the old offer stays
-                    assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
+                assert shop.offers().get(BOTTLE) in (None, shop.best_prices()[BOTTLE])
         if chance.random() < 0.5:
             site.in_front = site.answer
             shop.report_product(chance.choice(twins))
