@@ -90,7 +90,8 @@ OR l.unclear = '' AND EXISTS (
       )))
 """  # noqa: S608  (constants)
 #   compared   the window's rows with their listings, offers and states. The LIMIT 1 on unique rows keeps the planner
-#              from joining by a scan of all listings for each window.
+#              from joining by a scan of all listings for each window. `is_newer`: the row confirms its offer, unless
+#              the list only repeats it from an earlier reading
 #   locked     the wines whose offers are confirmed, locked in the same order everywhere
 #   confirmed  those offers, except the ones that changed while we waited for a lock. A ctid is unique only in the
 #              partition of its terms
@@ -99,6 +100,9 @@ COMPARE = f"""
 WITH compared AS MATERIALIZED (
     SELECT s.n, s.details, s.price_digest, o.ctid AS offer_ctid, o.wine_id, o.seen_at, l.terms,
            l.file_said IS NOT DISTINCT FROM s.details AS same_details,
+           o.seen_at < %(as_of)s AND (
+               %(fresh_ids)s::text[] IS NULL OR s.source_id = ANY (%(fresh_ids)s::text[]) AND o.price = l.price
+           ) AS is_newer,
            CASE WHEN l.file_said IS DISTINCT FROM s.details OR l.file_asked IS DISTINCT FROM s.price_digest
                     THEN 'differs'
                 WHEN l.set_aside_at IS NOT NULL THEN 'kept'
@@ -114,21 +118,21 @@ WITH compared AS MATERIALIZED (
 ),
 locked AS MATERIALIZED (
     SELECT id FROM pricing_wine WHERE id = ANY (ARRAY(
-        SELECT wine_id FROM compared WHERE state = 'same' AND seen_at < %(as_of)s))
+        SELECT wine_id FROM compared WHERE state = 'same' AND is_newer))
     ORDER BY id FOR NO KEY UPDATE
 ),
 confirmed AS (
     UPDATE pricing_anyoffer o SET seen_at = %(as_of)s
     FROM compared c
     WHERE o.terms = c.terms AND o.ctid = c.offer_ctid AND c.state = 'same' AND o.seen_at = c.seen_at
-      AND o.seen_at < %(as_of)s AND (SELECT count(*) FROM locked) >= 0
+      AND c.is_newer AND (SELECT count(*) FROM locked) >= 0
     RETURNING o.wine_id, o.terms
 )
 SELECT n, CASE state WHEN 'same' THEN 'differs' ELSE state END, same_details, details, price_digest,
        CASE state WHEN 'unmatched' THEN reason ELSE '' END
 FROM compared
 WHERE state <> 'same'
-   OR (seen_at < %(as_of)s AND NOT EXISTS (
+   OR (is_newer AND NOT EXISTS (
        SELECT FROM confirmed c WHERE c.wine_id = compared.wine_id AND c.terms = compared.terms))
 ORDER BY n
 """  # noqa: S608  (constants)
@@ -142,14 +146,24 @@ LEFT JOIN pricing_listing l ON l.merchant_id = %(merchant)s AND l.source_id = s.
 """  # noqa: S608
 
 
-def compare(table: str, *, merchant_id: str, reading: int, as_of: datetime, after: int, until: int) -> list[ChangedRow]:
+def compare(
+    table: str, *, merchant_id: str, reading: int, as_of: datetime, fresh_ids: list[str] | None, after: int, until: int
+) -> list[ChangedRow]:
     """Compares the rows after+1 … until and confirms unchanged offers, in one statement.
 
+    With `fresh_ids`, only these rows confirm their offers.
     Call it in a short transaction of its own: it locks the wines of the window.
     """
     rows = fetch_tuples(
         sql.SQL(COMPARE).format(table=sql.Identifier(table)),  # type: ignore[arg-type]
-        {"merchant": merchant_id, "reading": reading, "as_of": as_of, "after": after, "until": until},
+        {
+            "merchant": merchant_id,
+            "reading": reading,
+            "as_of": as_of,
+            "fresh_ids": fresh_ids,
+            "after": after,
+            "until": until,
+        },
     )
     return [
         ChangedRow(n, RowState(state), same_details, RowDigests(details, price, n), reason)

@@ -29,7 +29,7 @@ from pricing.following.shops.sitemap.pacing import Pacing, pages_a_day
 from pricing.following.shops.sitemap.pages import PAGES_AT_ONCE, save_pages
 from pricing.following.shops.sitemap.products import listing_id, load_listings
 from pricing.following.shops.sitemap.visits import Visits
-from pricing.models import PriceSource, SitemapPage
+from pricing.models import CatalogueSettings, PriceSource, SitemapPage
 
 MARKS = re.compile(r"var prestashop\b|/bundles/storefront/|x-magento-init|static\.wixstatic\.com|\.bigcommerce\.com/")
 COLUMNS = (
@@ -122,6 +122,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         interruption=interruption,
         has_unread_pages=pacing.has_unread_pages(),
         first_readable=sorted(visits.first_readable),
+        fresh_ids=_list_fresh_ids(source),
     )
 
 
@@ -193,6 +194,19 @@ def _require_products(source: PriceSource, visits: Visits) -> None:
         raise NoPriceListError(visits.describe_obstacle() or reason.format(**counts))
 
 
+def _list_fresh_ids(source: PriceSource) -> list[str]:
+    """Returns the IDs of the listings on the pages that have answered since the last list that was imported."""
+    pages = SitemapPage.objects.filter(source=source, failures=0).exclude(products=[])
+    last_list = CatalogueSettings.objects.filter(merchant=source.merchant_id).values_list("as_of", flat=True)
+    if imported_until := last_list.first():
+        pages = pages.filter(read_at__gt=imported_until)
+    return [
+        listing_id(page.url_hash, each)
+        for page in pages.iterator(chunk_size=PAGES_AT_ONCE)
+        for each in load_listings(page.products, page.taxes, page.doubts, page.tags)
+    ]
+
+
 def _write_list(source: PriceSource, now: datetime) -> bytes:
     packed = io.BytesIO()
     with io.TextIOWrapper(gzip.GzipFile(fileobj=packed, mode="w", mtime=0), "utf-8", newline="") as text:
@@ -203,11 +217,11 @@ def _write_list(source: PriceSource, now: datetime) -> bytes:
 def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
     """Yields a row for each listing. One that is gone is out of stock, so that its offer ends at once.
 
-    One in doubt has no price, so that its offer lapses. So has one that was last read long before the shop was
-    followed, or followed again.
+    One in doubt has no price, so that its offer lapses. So has one that was last read over a week ago, or long before
+    the shop was followed, or followed again.
     """
     pages = SitemapPage.objects.filter(source=source).exclude(products=[]).order_by("url_hash")
-    fresh_since = (source.followed_at or now) - source.every
+    fresh_since = max((source.followed_at or now) - source.every, now - settings.SOURCE_GRACE_PERIOD)
     # The merchant's currency is only for shops whose pages never name one.
     names_currency = pages.filter(products__regex=r'"currency": "[A-Z]').exists()
     for page in pages.iterator(chunk_size=PAGES_AT_ONCE):

@@ -2,13 +2,17 @@
 
 import gzip
 from datetime import timedelta
+from decimal import Decimal
 from io import StringIO
 
 import pytest
+from django.core import mail
 from django.core.management import call_command
 from django.db import transaction
+from django.db.models import F
 from django.utils import timezone
 
+from alerts.services import AlertRequest, create_alert
 from jobs.testing import run_pending
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap import pacing, sitemaps, visits
@@ -367,6 +371,41 @@ def test_old_prices_do_not_return_when_a_shop_is_followed_again(site, settings):
 
 
 @pytest.mark.slow
+def read_one_page(site, source, settings):
+    """Returns the ID of the wine on that page."""
+    settings.SITEMAP_CHECK = (1, timedelta(minutes=1))
+    PriceSource.objects.update(checked_at=timezone.now())
+    (path,) = pages_read(site, lambda: check(source))
+    return f"wn_{path.removeprefix('/w')}"
+
+
+@pytest.mark.slow
+def test_a_list_confirms_only_the_offers_on_the_pages_that_were_read(site, settings):
+    source = follow(stock(site, 3))
+    go_forward(days=4)
+    before = dict(AnyOffer.objects.values_list("wine", "seen_at"))
+    read = read_one_page(site, source, settings)
+    confirmed = [offer.wine_id for offer in AnyOffer.objects.all() if offer.seen_at > before[offer.wine_id]]
+    assert (confirmed, len(quoted())) == ([read], 3)
+
+
+@pytest.mark.slow
+def test_a_page_that_was_not_read_for_a_week_has_no_offer_until_it_is_read(site, settings):
+    source = follow(stock(site, 3))
+    go_forward(days=8)
+    read = read_one_page(site, source, settings)
+    assert quoted().keys() == {read}
+    assert AnyOffer.objects.filter(withdrawn_at=F("lapsed_at")).count() == 2
+
+    wanted = AnyOffer.objects.exclude(wine=read).order_by("wine").last().wine
+    request = AlertRequest(target=Decimal(15), currency="EUR")
+    create_alert(user=cast.person("bob"), wine=wanted, alert_request=request, now=timezone.now())
+    sell(site, wanted.pk.removeprefix("wn_"), "14.00")
+    assert read_one_page(site, source, settings) == wanted.pk
+    run_pending()
+    assert (quoted()[wanted.pk], len(mail.outbox)) == ("14.00 EUR", 1)
+
+
 def test_the_merchant_delivers_where_the_markup_says(site):
     address = stock(site, 1)
     rates = [
