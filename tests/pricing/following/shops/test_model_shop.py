@@ -120,7 +120,9 @@ class RandomMerchant:
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
-        if way in (self.with_failure, self.in_outage):
+        # Without the discount of visitors, a purchase looks like a rise, which a whole list cannot disprove at once.
+        may_look_raised = self.set_up.ignores_include and self.shop.visitors_factor < 1
+        if way in (self.with_failure, self.in_outage) or may_look_raised:
             self._await_hidden_offers()
         return f"{action.__name__} {variant.id} {way.__name__} {account}"
 
