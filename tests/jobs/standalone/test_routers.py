@@ -120,7 +120,7 @@ def test_the_tests_of_the_project_find_the_queue_in_the_default_database(project
 @pytest.mark.expensive
 def test_another_alias_can_create_the_tables_and_a_publisher_warns_until_the_routes_are_migrated(project):
     project.manage("migrate", "--database=owner")
-    assert "route.not_migrated routes=invoices" in project.manage("shell", "-c", PUBLISH)
+    assert 'route.not_migrated routes="invoices' in project.manage("shell", "-c", PUBLISH)
     count = "from jobs.models import Delivery; print(Delivery.objects.filter(subscription__name='invoices').count())"
     assert project.manage("shell", "-c", count).split()[-1] == "1"
     project.manage("migrate")
