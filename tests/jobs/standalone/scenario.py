@@ -121,7 +121,7 @@ def do_without_the_admin():
 
     assert prepares_statements()
     execute("UPDATE processed_messages SET processed_at = now() - interval '8 days'")
-    execute("UPDATE jobs_deadletter SET dead_lettered_at = now() - interval '15 days'")
+    execute("UPDATE jobs_deadletter SET decided_at = now() - interval '15 days'")
     for job in load_schedule():
         command("run_job", job)
     assert (fetch_value("SELECT count(*) FROM processed_messages"), DeadLetter.objects.count()) == (0, 0)
