@@ -114,13 +114,14 @@ def do_without_the_admin():
     assert "manage.py dead_letters" in body
     assert "/admin/" not in body
     command("dead_letters", "redrive", "--subscription=receipts", "--by=bob", "--note=fixed")
-    work_until(lambda: len(routes.sent) == 3)
+    work_until(lambda: DeadLetter.objects.filter(outcome="applied").count() == 3)
     assert routes.sent == [str(ORDER)] * 3
     assert 'subscription="receipts"' in Client().get("/metrics", headers=TOKEN).text
     assert Client().get("/metrics").status_code == 401
 
     assert prepares_statements()
     execute("UPDATE processed_messages SET processed_at = now() - interval '8 days'")
+    execute("UPDATE jobs_deadletter SET dead_lettered_at = now() - interval '16 days'")
     execute("UPDATE jobs_deadletter SET decided_at = now() - interval '15 days'")
     for job in load_schedule():
         command("run_job", job)
