@@ -24,7 +24,7 @@ def deleted_alert(at):
 
 def price_list(at):
     files.receive(merchant=cast.merchant(), name="a.csv", data=[b"name,price\n"], as_of=at, send=True, by="", now=at)
-    CatalogueFile.objects.update(status=CatalogueFile.Status.DONE, received_at=at, finished_at=at)
+    CatalogueFile.objects.update(status=CatalogueFile.Status.REFUSED, error="Empty.", received_at=at, finished_at=at)
     return CataloguePiece
 
 

@@ -54,7 +54,7 @@ WANTED = {
         "visitor-search-alert",
     },
     ("Back", "makes another preview, which saves nothing until it is confirmed"): {
-        *("cellar-import", "household-copy", "photo-new", "alert-add"),
+        *("cellar-import", "household-copy", "photo-new", "alert-add", "list-upload"),
         *("setup-shop", "shop-add", "requested-shop act=follow"),
     },
     ("Back", "reads the same prices or names again"): {
