@@ -14,6 +14,8 @@ It promises less in these coincidences, which docs/internals/guarantees.md lists
 COUNTED    A report that only counts some wines of an alert waits, and their price changes, or the alert is edited or
            turned off. From then on, a message about these wines only has to be true.
 OVERTAKEN  A wine drops twice and rises again while one way waits, and another has told both drops. It is not owed.
+EARLY      A summary about a wine's drop takes along its return, which was on hold, and waits for the mail server. From
+           then on, a message about that wine only has to be true.
 
 Three more cannot happen here: a new low that returns, an edit beside a stalled worker, and a search beyond the limit.
 """
@@ -191,6 +193,9 @@ class ExpectedPerson:
         for watch in self.watches:
             if watch.must_tell(EMAIL, now) and watch.unsent[EMAIL].is_collected:
                 watch.unsent[EMAIL].is_in_summary = True
+            is_collected = EMAIL in watch.unsent and watch.unsent[EMAIL].is_collected
+            if is_collected and watch.has_news and not watch.is_due(now) and EMAIL in self.away:
+                self._doubt(watch, "EARLY")
 
     def receive(self, messages: list[Received], now: datetime) -> None:
         """Checks all that has come since the workers last caught up."""
