@@ -291,7 +291,7 @@ def _in_context(text: str, parts: list[Part], at: int) -> Part:
         return part._replace(
             kind=WordKind.GIVEN_NAME if precedes_name and not is_cuvee else None, value=spell(part.value)
         )
-    if _names_second_wine(part, parts[at + 1 : at + 3]):
+    if _names_second_wine(parts, at):
         return part._replace(kind=None, value="".join(spell_words(f"{part.value} de")))
     if part.kind in _MAY_BE_NAMES and _follows_name(parts, at):
         return _as_word(text, part)
@@ -328,13 +328,15 @@ def _follows_name(parts: list[Part], at: int) -> bool:
     return parts[start - 1].kind is WordKind.ESTATE or (is_joined and parts[start - 1].kind is None)
 
 
-def _names_second_wine(part: Part, following: list[Part]) -> bool:
-    """Returns whether a place is the name of an estate's lesser wine: “Pauillac de Latour”."""
-    return (
-        part.kind is WordKind.PLACE
-        and "Bordeaux" in (part.value, *PLACES[part.value].within)
-        and [each.kind for each in following] in ([WordKind.PARTICLE, None], [WordKind.PARTICLE, WordKind.ESTATE])
-    )
+def _names_second_wine(parts: list[Part], at: int) -> bool:
+    """Returns whether a place is the name of an estate's lesser wine: “Pauillac de Latour”, “Latour Le Pauillac”."""
+    part = parts[at]
+    if part.kind is not WordKind.PLACE or "Bordeaux" not in (part.value, *PLACES[part.value].within):
+        return False
+    following = [each.kind for each in parts[at + 1 : at + 3]]
+    precedes_estate = following in ([WordKind.PARTICLE, None], [WordKind.PARTICLE, WordKind.ESTATE])
+    follows_estate = at >= 2 and parts[at - 1].value == "le" and parts[at - 2].is_word
+    return precedes_estate or follows_estate
 
 
 def _smallest(places: Words) -> Words:

@@ -22,9 +22,9 @@ from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.same_rows import Alias, AliasSource, ListedRow, RowName
 from pricing.listings.identifying.shop_listings import FindInFile, ShopListings, assume_all_listed
 from pricing.listings.identifying.wines import follow_merges
-from pricing.models import Listing, Merchant, Wine
+from pricing.models import Listing, Merchant, PriceSource, Wine
 from pricing.names import matching, rewording
-from pricing.names.bottle_sizes import KNOWN_ML, Packing
+from pricing.names.bottle_sizes import KNOWN_ML, Packing, counts_only_original_case
 from pricing.names.details import NON_VINTAGE
 from pricing.names.families import Family, NewFamilies, find_family
 from pricing.names.listed import ListingDetails, MatchedBy
@@ -34,6 +34,7 @@ from pricing.names.products import is_mixed_case, is_wine, names_one_wine
 from pricing.names.vocabulary import COLOURS
 
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
+SHOP_KINDS = (PriceSource.Kind.SHOPIFY, PriceSource.Kind.WOOCOMMERCE, PriceSource.Kind.SITEMAP)
 FindEarlier = Callable[[SoughtWine, Collection[KnownWine]], KnownWine | None]
 
 
@@ -351,6 +352,8 @@ class Identifier:
             for candidate in [finding.wine] if finding.wine else finding.doubtful:
                 if doubt := matching.doubt_price(product, listed.terms, candidate):
                     return Identified(unmatched=doubt)
+        if is_case and self._may_be_bottle_from_case(listed, product, finding.wine):
+            return Identified(unmatched=labels.CASE_PRICE_UNCHECKED)
         wine = finding.wine
         if wine is None:
             family = self.find_family(product)
@@ -360,6 +363,14 @@ class Identifier:
             wine = self.add_wine(product, finding, family)
         self.note(wine, product)
         return Identified(wine, finding.by.value)
+
+    def _may_be_bottle_from_case(self, listed: ListingDetails, product: SoughtWine, wine: KnownWine | None) -> bool:
+        """Returns whether nothing tells what a shop's price under “OWC 6” is for. A merchant with a list is asked."""
+        if not counts_only_original_case(listed.title):
+            return False
+        if wine and matching.price_factor(product, wine.prices):
+            return False
+        return PriceSource.objects.filter(merchant=self.merchant.pk, kind__in=SHOP_KINDS).exists()
 
     def _refuse_to_add(
         self, listed: ListingDetails, product: SoughtWine, family: Family | None, *, is_a_wine: bool

@@ -7,7 +7,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from pricing.names.bottle_sizes import KNOWN_ML, MAX_PACK, Packing, UnclearSizeError, find_packing, read_packing
+from pricing.names.bottle_sizes import (
+    KNOWN_ML,
+    MAX_PACK,
+    Packing,
+    UnclearSizeError,
+    counts_only_original_case,
+    find_packing,
+    read_packing,
+)
 from pricing.names.listed import read_listing
 
 SIZES = [
@@ -351,6 +359,29 @@ def test_a_listing_with_a_size_that_we_cannot_read_gets_no_default(size):
 def test_other_numbers_and_words_are_no_size(words):
     listed = read_listing(f"Hollin Syrah {words}")
     assert (listed.packing, listed.unclear) == (None, "")
+
+
+@pytest.mark.parametrize("size", ["", "75cl"])
+@pytest.mark.parametrize("title", ["Seleção 3 Vinhos Tintos", "Our 4 Italian Reds 750ml", "Herbstfreude 6 Rotweine"])
+def test_a_set_is_no_bottle_whatever_the_shop_calls_it(title, size):
+    assert read_listing(title, size=size).unclear == "size: This may be a set of several wines."
+
+
+@pytest.mark.parametrize("title", ["Hollin Wines Syrah 2012", "Bin 2 Hollin Wines", "Syrah 2012 Hollin Wines"])
+def test_a_producer_named_wines_is_no_set(title):
+    assert read_listing(title).unclear == ""
+
+
+@pytest.mark.parametrize(
+    ("case", "is_only_sign"),
+    [
+        *(("(OWC 6)", True), ("OWC6", True), ("75cl CBO 12", True)),
+        *(("6-Pack OWC", False), ("OWC 6 x 75cl", False), ("OWC 3 bottles", False), ("6x75cl (OWC 6)", False)),
+        ("Case of 6", False),
+    ],
+)
+def test_an_original_case_alone_does_not_say_what_is_sold(case, is_only_sign):
+    assert counts_only_original_case(f"Lestage 2016 {case}") is is_only_sign
 
 
 def test_a_field_settles_a_size_that_we_cannot_read():

@@ -41,6 +41,7 @@ Pinto's 20 Year Old Tawny | | Port ~ PINTO - TAWNY 20 ANS | | Porto
 Pinto's Vintage Port 2011 | Douro Family Estates ~ Vintage 2011 | Pinto | Port
 Weingut Müller Kröver Steffensberg Riesling Spätlese 2021 ~ Mueller Kroever Steffensberg Spaetlese Riesling 2021
 Château Lestage 2016 ~ Lestage 1er Cru Pauillac 2016
+Le Pauillac de Lestage 2016 ~ Château Lestage Le Pauillac 2016
 Louis Aubert Solenne Brut 2014 ~ Aubert Solenne Champagne 2014
 Château Beauregardin Ducasse 2015 ~ Château Beauregadin Ducasse 2015
 Château Lestage 2016 | Corner Cellars ~ Château Lestage 2016 | Northern Wine Imports
@@ -68,6 +69,8 @@ Château Lestage 2016 ~ S de Lestage 2016
 Château Lestage 2016 ~ L de Lestage 2016
 Château Lestage 2016 ~ Lestage R 2016
 Château Lestage 2016 ~ Pauillac de Lestage 2016
+Château Lestage 2016 ~ Château Lestage Le Saint-Emilion 2016
+Château Lestage Saint-Emilion 2016 ~ Château Lestage - Le Saint-Emilion 2016
 Château Lestage 2016 ~ Château Lestage à Pomerol 2016
 Château Lestage 2016 ~ Château Lestage Blanc 2016
 Château Lestage 2016 ~ Petit Lestage 2016
