@@ -13,10 +13,12 @@ from django.conf import settings
 from alerts import scheduled_jobs as alerts_scheduled_jobs
 from alerts.deliver import silence
 from alerts.deliver.digest import generate
+from alerts.hooks import list_alert_currencies
 from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
+from pricing.following.sources import rates
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
 from pricing.freshness import lapses, stated_ends
 from pricing.history import reduction_store
@@ -111,6 +113,9 @@ SCHEDULE = [
     # Queues checks of the shops that we follow, each on its own schedule.
     Job("due-sources", "*/5 * * * *", sources_scheduled_jobs.queue_due_sources,
         heartbeat=HOUR, time_limit=4 * MINUTE),
+    # Subscribes to daily exchange rates when the site needs them, if no operator has been asked.
+    Job("needed-rates", "40 * * * *", partial(rates.subscribe_if_needed, alert_currencies=list_alert_currencies),
+        heartbeat=6 * HOUR, time_limit=4 * MINUTE),
     # Ends the offers of unreadable shops and silent merchants.
     Job("unconfirmed-offers", "35 * * * *", lapses.end_unconfirmed_offers,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),

@@ -26,15 +26,18 @@ SELECT DISTINCT offer.native_currency FROM pricing_merchant merchant CROSS JOIN 
 ListCurrencies = Callable[[], Iterable[str]]
 
 
-def find_old_rates(now: datetime, *, alert_currencies: ListCurrencies) -> Iterator[Condition]:
-    """Finds old rates among the currencies of offers and alerts, if there are several."""
+def list_old_rates(now: datetime, *, alert_currencies: ListCurrencies) -> list[PublishedRate]:
+    """Returns the old rates among the currencies of offers and alerts, if there are several."""
     offered = {code or PRICE_CURRENCY for (code,) in fetch_by_index(OFFER_CURRENCIES, {"limit": OFFERS_PER_MERCHANT})}
     used = offered | set(alert_currencies()) if offered else set()
     if len(used) < 2:
-        return
+        return []
     # Rates are per euro, so the euro's own is never old.
-    old = [rate for rate in exchange_rates.latest_rates() if rate.currency in used - {"EUR"} and is_old(rate, now)]
-    if old:
+    return [rate for rate in exchange_rates.latest_rates() if rate.currency in used - {"EUR"} and is_old(rate, now)]
+
+
+def find_old_rates(now: datetime, *, alert_currencies: ListCurrencies) -> Iterator[Condition]:
+    if old := list_old_rates(now, alert_currencies=alert_currencies):
         days = ", ".join(f"{rate.currency} ({rate.day.day} {rate.day:%b %Y})" for rate in old)
         yield Condition(ALARM, "rates", WARN, f"Prices are compared by old exchange rates: {days}.")
 

@@ -44,6 +44,8 @@ def create_account(request: HttpRequest) -> HttpResponse:
         if operator := setup_links.create_operator(**form.cleaned_data):
             if downloads_rates:
                 rates.subscribe(now=timezone.now())
+            else:
+                rates.decline(now=timezone.now())
             login(request, operator, backend=settings.AUTHENTICATION_BACKENDS[0])
             request.session[UNFINISHED] = True
             request.session[PASSWORD_CHOSEN_AT] = timezone.now().timestamp()

@@ -11,7 +11,10 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
+from jobs.lib import database
+from jobs.scheduler.job import Run
 from pricing.currencies import rate_loading
+from pricing.currencies.old_rates import ListCurrencies, list_old_rates
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.price_lists import NoPriceListError, PriceList
@@ -39,6 +42,23 @@ def subscribe(*, now: datetime) -> PriceSource:
         source, _ = PriceSource.objects.update_or_create(address=url, defaults=known)
         services.follow(source=source, now=now)
     return source
+
+
+def subscribe_if_needed(run: Run, *, alert_currencies: ListCurrencies) -> None:
+    """Subscribes if the site converts by an old built-in rate, and no operator has decided. A scheduled job."""
+    with run.fenced():
+        now = database.now()
+        if RatesFile.objects.filter(followed_at__isnull=False).exists():
+            return
+        if any(rate.is_reference for rate in list_old_rates(now, alert_currencies=alert_currencies)):
+            subscribe(now=now)
+
+
+def decline(*, now: datetime) -> None:
+    """Saves that the operator wants no downloads, in the same way as an ended subscription."""
+    url = settings.EXCHANGE_RATES_URL
+    ended = {"kind": PriceSource.Kind.RATES, "url": url, "followed_at": now, "stopped_at": now}
+    PriceSource.objects.update_or_create(address=url, defaults=ended)
 
 
 def unsubscribe(*, now: datetime) -> list[RatesFile]:

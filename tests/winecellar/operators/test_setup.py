@@ -9,7 +9,7 @@ from django.test import Client
 
 from jobs.models import Delivery
 from pricing.following.sources import rates
-from pricing.models import PriceSource
+from pricing.models import PriceSource, RatesFile
 from tests.helpers import cast
 from winecellar.accounts.models import CacheEntry, User
 from winecellar.operators.greeting import greet
@@ -34,6 +34,7 @@ def test_the_site_downloads_exchange_rates_unless_its_first_operator_declines(cl
     assert client.post("/setup", {"code": new_code(), **OLGA, **answer}).status_code == 302
     is_queued = Delivery.objects.filter(subscription__name="source-checking").exists()
     assert (rates.subscriptions().exists(), is_queued) == (agrees, agrees)
+    assert RatesFile.objects.filter(stopped_at__isnull=False).exists() is not agrees  # it will not subscribe by itself
 
 
 def test_the_link_works_once_even_if_its_operator_is_gone(client):

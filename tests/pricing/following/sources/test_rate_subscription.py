@@ -8,8 +8,10 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.hooks import list_alert_currencies
+from jobs.testing import run_job
 from jobs.worker.process.draining import drain
 from pricing.currencies.old_rates import find_old_rates
+from pricing.following.sources import rates
 from pricing.following.sources.rates import check_rates
 from pricing.models import ExchangeRate, PriceSource
 from pricing.money.reference_rates import reference_rates
@@ -136,3 +138,41 @@ def test_old_rates_raise_an_alarm_for_a_shop_without_plain_offers(terms):
     cast.alert(currency="EUR")
     [alarm] = find_old_rates(now, alert_currencies=list_alert_currencies)
     assert "GBP" in alarm.summary
+
+
+def decline():
+    rates.decline(now=timezone.now())
+
+
+def unsubscribe():
+    rates.subscribe(now=timezone.now())
+    rates.unsubscribe(now=timezone.now())
+
+
+def load_own_rates():
+    load_rates(str(timezone.now().date()), USD="1.2")
+
+
+@pytest.mark.parametrize(
+    ("currency", "decide", "subscribes"),
+    [
+        pytest.param("EUR", None, True, id="two currencies"),
+        pytest.param("USD", None, False, id="one currency"),
+        pytest.param("EUR", decline, False, id="declined in the setup"),
+        pytest.param("EUR", unsubscribe, False, id="unsubscribed"),
+        pytest.param("EUR", load_own_rates, False, id="rates of its own"),
+    ],
+)
+def test_a_site_that_was_never_asked_subscribes_when_it_needs_rates(settings, bank, currency, decide, subscribes):
+    settings.FEED_RATE_MAX_AGE = timedelta(days=-1)  # so that any rate is old, also on the day of a release
+    now = timezone.now()
+    seen = [PriceObservation.of(cast.wine().pk, Decimal(50), "USD", now)]
+    record_observations(merchant=cast.merchant(), observations=seen, attributes={}, now=now)
+    cast.alert(currency=currency)
+    if decide:
+        decide()
+    run_job("needed-rates")
+    drain(SUBSCRIPTIONS)
+    assert (rates.subscriptions().exists(), bool(bank.paths)) == (subscribes, subscribes)
+    if subscribes:
+        assert dollar() == Decimal("1.1")
