@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from datetime import datetime
 from itertools import islice
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.contrib import admin, messages
+from django.contrib.admin.views.main import ChangeList
 from django.db import transaction
-from django.db.models import Q, QuerySet
+from django.db.models import OuterRef, Q, QuerySet, Subquery
 from django.http import HttpRequest
 from django.utils.safestring import SafeString
 
@@ -27,6 +28,14 @@ MAX_RUNS = 60
 DONE = "none: the job is done"
 
 
+class _ListedJob(NamedTuple):
+    """What the list reads for all its jobs at once."""
+
+    now: datetime
+    last_run: JobRun | None
+    last_completed_run: JobRun | None
+
+
 @admin.register(ScheduledJob)
 class ScheduledJobAdmin(QueueAdmin):
     list_display = ("name", "cron", "zone", "next_slot", "last_run", "took", "paused_at")
@@ -37,14 +46,21 @@ class ScheduledJobAdmin(QueueAdmin):
     def get_queryset(self, request: HttpRequest) -> QuerySet[ScheduledJob]:
         return super().get_queryset(request).filter(Q(retired_at=None) | Q(name__in=load_schedule()))
 
+    def get_changelist_instance(self, request: HttpRequest) -> ChangeList:
+        changelist = super().get_changelist_instance(request)
+        started = _find_latest(JobRun.objects.exclude(outcome=JobRun.Outcome.WAITING))
+        completed = _find_latest(JobRun.objects.filter(outcome=JobRun.Outcome.RAN))
+        now = database.now()
+        for job in changelist.result_list:
+            job.listed = _ListedJob(now, started.get(job.pk), completed.get(job.pk))
+        return changelist
+
     def has_operate_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("jobs.change_scheduledjob")
 
     @admin.display(description="next run")
-    def next_slot(self, job: ScheduledJob) -> str:
-        if job.retired_at:
-            return DONE
-        return utc(cron.next_slot(job.cron, database.now(), job.zone))
+    def next_slot(self, job: Any) -> str:
+        return _describe_next_slot(job, job.listed.now)
 
     @admin.display(description="next runs")
     def next_slots(self, job: ScheduledJob) -> str:
@@ -54,13 +70,13 @@ class ScheduledJobAdmin(QueueAdmin):
         return ", ".join(utc(slot) for slot in islice(slots, MAX_SLOTS))
 
     @admin.display(description="last run")
-    def last_run(self, job: ScheduledJob) -> str:
-        run = job.runs.exclude(outcome=JobRun.Outcome.WAITING).first()
+    def last_run(self, job: Any) -> str:
+        run = job.listed.last_run
         return f"{utc(run.started_at or run.scheduled_for)}: {run.outcome_label}" if run else "none yet"
 
     @admin.display(description="duration")
-    def took(self, job: ScheduledJob) -> str:
-        run = job.runs.filter(outcome=JobRun.Outcome.RAN).first()
+    def took(self, job: Any) -> str:
+        run = job.listed.last_completed_run
         return span(run.duration) if run and run.duration is not None else "–"
 
     @admin.display(description="policy")
@@ -109,7 +125,8 @@ class ScheduledJobAdmin(QueueAdmin):
             if resumed and job.retired_at:
                 self.message_user(request, f"The job {job} is no longer paused. It is done, so no run is planned.")
             elif resumed:
-                self.message_user(request, f"The job {job} is active again. Its next run is at {self.next_slot(job)}.")
+                next_run = _describe_next_slot(job, database.now())
+                self.message_user(request, f"The job {job} is active again. Its next run is at {next_run}.")
             else:
                 self.message_user(request, f"The job {job} is not paused.", messages.WARNING)
 
@@ -125,6 +142,17 @@ class ScheduledJobAdmin(QueueAdmin):
                 if slot:
                     self.log_change(request, job, f"Requested the run of {utc(slot)}.")
             self.message_user(request, *_describe_request(job, slot))
+
+
+def _find_latest(runs: QuerySet[JobRun]) -> dict[str, JobRun]:
+    """Returns the latest of these runs for each job's name."""
+    latest = runs.filter(job=OuterRef("pk")).order_by("-scheduled_for").values("pk")[:1]
+    run_ids = ScheduledJob.objects.values(run_id=Subquery(latest))
+    return {run.job_id: run for run in JobRun.objects.filter(pk__in=run_ids)}
+
+
+def _describe_next_slot(job: ScheduledJob, now: datetime) -> str:
+    return DONE if job.retired_at else utc(cron.next_slot(job.cron, now, job.zone))
 
 
 def _describe_request(job: ScheduledJob, slot: datetime | None) -> tuple[str, int]:

@@ -16,6 +16,7 @@ from jobs.models import AuditEntry, Incident, JobRun, ScheduledJob
 from jobs.processes import registry
 from tests.helpers.cast import with_app
 from tests.helpers.jobs.scheduler.runs import DAY, HOUR, Held, Inline, T, known_since, only, scheduler
+from tests.helpers.queries import count_queries
 from winecellar.accounts.models import User
 
 
@@ -129,3 +130,15 @@ def test_who_may_only_look_is_offered_no_action_and_cannot_take_one(dora: Client
     dora.post("/admin/jobs/scheduledjob/", {"action": "pause", "_selected_action": "nightly"})
     assert ScheduledJob.objects.get(name="nightly").paused_at is None
     assert "acknowledge" not in dora.get("/admin/jobs/incident/").content.decode().lower().replace("acknowledged", "")
+
+
+@pytest.mark.slow
+def test_the_list_reads_the_runs_of_all_jobs_at_once(charlie: Client) -> None:
+    def open_list() -> None:
+        assert charlie.get("/admin/jobs/scheduledjob/").status_code == 200
+
+    open_list()
+    with_few = count_queries(open_list)
+    for number in range(5):
+        ScheduledJob.objects.create(name=f"job-{number}", cron="0 2 * * *", first_seen_at=T, noted_until=T)
+    assert count_queries(open_list) == with_few
