@@ -1,7 +1,7 @@
-"""Ends the offers of shops that we can no longer read, and of merchants that have fallen silent: a scheduled job.
+"""Ends the offers of shops that we no longer read, and of merchants that have fallen silent: a scheduled job.
 
 Such an offer has lapsed. It stops counting like one that has sold out, but nobody is told that it has sold out, and its
-return is no news. Only time in which we tried to read a shop, or were there to hear a merchant, counts against them.
+return is no news. Time in which the site was off counts against no merchant, and against no shop that we try to read.
 """
 
 from __future__ import annotations
@@ -12,27 +12,31 @@ from typing import Any
 
 import structlog
 from django.conf import settings
-from django.db.models import Exists, Max, OuterRef, QuerySet, Subquery
+from django.db.models import Exists, Max, OuterRef, Q, QuerySet, Subquery
 from django.db.models.functions import Coalesce, Greatest
 from django.utils import timezone
 
 from jobs.downtime.running_time import read_downtimes
 from jobs.scheduler.job import Run
 from pricing import callbacks
+from pricing.following.sources.checks import sends_price_lists
 from pricing.following.sources.retries import has_failed_too_long
-from pricing.models import AnyOffer, CatalogueFile, Merchant, PastedPage, PriceSource, ShopRhythm
+from pricing.models import AnyOffer, CatalogueFile, Merchant, PastedPage, PriceSource, ShopRhythm, SigningSecret
 from pricing.offers.services import lapse_offers
 
 log = structlog.get_logger(__name__)
-SHOP_UNREADABLE, MERCHANT_SILENT = "the shop could not be read", "the merchant has sent nothing"  # `why` in the events
+# `why` in the events
+SHOP_UNREADABLE = "the shop could not be read"
+SHOP_PAUSED = "the shop is paused"
+MERCHANT_SILENT = "the merchant has sent nothing"
 WINES_AT_ONCE = 1_000
 
 
 def end_unconfirmed_offers(run: Run) -> None:
     now = timezone.now()
     ended = 0
-    for merchant in _find_unreadable_shops(now):
-        ended += _lapse(run, merchant, seen_before=now - settings.SOURCE_GRACE_PERIOD, why=SHOP_UNREADABLE)
+    for merchant, why in _find_unread_shops(now):
+        ended += _lapse(run, merchant, seen_before=now - settings.SOURCE_GRACE_PERIOD, why=why)
         run.progress(ended)
 
     # The warning comes after half of the limit, and the other half counts from the warning.
@@ -48,7 +52,7 @@ def end_unconfirmed_offers(run: Run) -> None:
 def senders_with_offers() -> QuerySet[Any]:
     """Returns the merchants with current offers, with `heard_at`: when any of their prices last arrived.
 
-    A shop that an operator has paused is left out, and so is one of which we only read pasted pages.
+    A shop of which we only read pasted pages is left out.
     """
     own = OuterRef("pk")
     requests = ShopRhythm.objects.filter(merchant=own).order_by("-last_at").values("last_at")
@@ -58,9 +62,8 @@ def senders_with_offers() -> QuerySet[Any]:
     last_offer = offers.values("merchant").annotate(at=Greatest(Max("seen_at"), Max("updated_at"))).values("at")
     arrived_at = Greatest(Subquery(requests[:1]), Subquery(lists[:1]))
     merchants = Merchant.objects.annotate(arrived_at=arrived_at, heard_at=Coalesce(arrived_at, Subquery(last_offer)))
-    is_paused = Exists(PriceSource.shops.filter(merchant=own, paused_at__isnull=False))
     has_pages = Exists(PastedPage.objects.filter(merchant=own))
-    return merchants.filter(Exists(offers)).exclude(is_paused).exclude(has_pages, arrived_at=None)
+    return merchants.filter(Exists(offers)).exclude(has_pages, arrived_at=None)
 
 
 def is_warned(merchant: Any) -> bool:
@@ -68,15 +71,20 @@ def is_warned(merchant: Any) -> bool:
     return merchant.silence_warned_at is not None and merchant.silence_warned_at > merchant.heard_at
 
 
-def _find_unreadable_shops(now: datetime) -> Iterator[Merchant]:
-    """Leaves out a shop that still sends its changes itself."""
-    failing = PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None, paused_at=None, failures__gt=0)
-    sends_changes = ShopRhythm.objects.filter(
-        merchant=OuterRef("merchant"), last_at__gt=now - settings.SOURCE_GRACE_PERIOD
-    )
-    for source in failing.exclude(Exists(sends_changes)).select_related("merchant").defer("cached_pages"):
-        if source.merchant and has_failed_too_long(source, settings.SOURCE_GRACE_PERIOD, now=now):
-            yield source.merchant
+def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, str]]:
+    """Yields the shops that are paused or keep failing, with the reason. Leaves out those that send their prices."""
+    followed = PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None)
+    unread = followed.filter(Q(paused_at__isnull=False) | Q(failures__gt=0))
+    recent = ShopRhythm.objects.filter(merchant=OuterRef("merchant"), last_at__gt=now - settings.SOURCE_GRACE_PERIOD)
+    sends_changes = recent.exclude(system=SigningSecret.Kind.WOOCOMMERCE)  # whose webhooks give no price
+    for source in unread.exclude(Exists(sends_changes)).select_related("merchant").defer("cached_pages"):
+        if source.merchant is None:
+            continue
+        if source.paused_at:
+            if not sends_price_lists(source):
+                yield source.merchant, SHOP_PAUSED
+        elif has_failed_too_long(source, settings.SOURCE_GRACE_PERIOD, now=now):
+            yield source.merchant, SHOP_UNREADABLE
 
 
 def _warn(run: Run, merchant: Any, now: datetime) -> None:

@@ -35,14 +35,10 @@ def test_only_a_failed_connection_is_retried_within_minutes(open_shop, script, m
     assert 1 <= (source.due_at - source.checked_at) / timedelta(minutes=minutes) <= 1.2
 
 
-def test_a_shop_that_keeps_failing_loses_its_offers_unless_it_is_paused_or_sends_its_changes(open_shop):
+def test_a_shop_that_keeps_failing_loses_its_offers_unless_it_sends_its_changes(open_shop):
     source = follow(open_shop(count=1))
     AnyOffer.objects.update(seen_at=F("seen_at") - MONTH, occurred_at=F("occurred_at") - MONTH)
-    PriceSource.objects.update(succeeded_at=F("succeeded_at") - MONTH, failures=30, paused_at=timezone.now())
-    run_job("unconfirmed-offers")
-    assert count_lapsed() == 0
-
-    PriceSource.objects.update(paused_at=None)
+    PriceSource.objects.update(succeeded_at=F("succeeded_at") - MONTH, failures=30)
     record_arrival(merchant=source.merchant, system="shopify", now=timezone.now())
     run_job("unconfirmed-offers")
     assert count_lapsed() == 0
