@@ -9,7 +9,7 @@ from pricing.catalogues.readers.building.builder import RowBuilder, TableFormat
 from pricing.catalogues.readers.cells.availability import NOT_PUBLISHED, is_hidden, read_quantity
 from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
+from pricing.catalogues.readers.rows import UNCOUNTED, RawRow, RejectedRow, validate
 from pricing.following.product_pages.variants.attributes import read_attributes
 from pricing.following.shops.exports import strip_unpublished
 from pricing.following.shops.product_lines import IN_STOCK
@@ -95,13 +95,17 @@ def _choose_barcode(cell: str) -> str:
 
 
 def _availability(row: dict[str, str]) -> str:
-    """Returns "" if the stock is unknown: the export of a shop with several locations has no quantities."""
+    """Returns UNCOUNTED for tracked stock without a quantity, as in the export of a shop with several locations."""
     if is_hidden(row["published"]) or is_hidden(row["status"]):
         return NOT_PUBLISHED
     quantity = row.get("quantity", "")
     is_oversold = fold(row.get("policy", "")) in _OVERSELLING_POLICIES and not read_quantity(quantity)
     is_untracked = "tracker" in row and not row["tracker"]
-    return IN_STOCK if is_oversold or is_untracked else quantity
+    if is_oversold or is_untracked:
+        return IN_STOCK
+    if row.get("tracker") and not quantity:
+        return UNCOUNTED
+    return quantity
 
 
 TABLE = TableFormat(_KINDS, _VariantBuilder)

@@ -270,10 +270,20 @@ def test_a_shopify_export_without_quantities_leaves_a_wine_sold_out_and_has_barc
     shop.products[2].variants[0].sale = Decimal(21)
     rows = shop.export_rows()
     quantity, policy = rows[0].index("Variant Inventory Qty"), rows[0].index("Variant Inventory Policy")
-    for row, cell in zip(rows, ["Variant Barcodes", "", "", "", "asin:B00X4WHP5E; ean:4006381333931"], strict=True):
+    for row, cell in zip(rows, ["Variant Barcodes", "", "", "asin:B00X4WHP5E; ean:4006381333931", ""], strict=True):
         row[quantity] = cell
     rows[2][policy] = "continue"
     shop.export_rows = lambda: rows
     shop.send_export()
-    assert shop.offers() == {ShopWine(2): 20, ShopWine(3): 21, ShopWine(4): 40}
+    assert shop.offers() == {ShopWine(2): 20, ShopWine(3): 21}
     assert Listing.objects.exclude(gtin="").get().gtin == "04006381333931"
+
+
+def test_without_webhooks_an_earlier_list_does_not_say_what_such_an_export_has_in_stock(site):
+    shop = ShopifyShop(site, [simple(11, 1, 30)])
+    shop.follow()
+    header, row = shop.export_rows()
+    row[header.index("Variant Inventory Qty")] = ""
+    shop.export_rows = lambda: [header, row]
+    shop.send_export()
+    assert shop.offers() == {}
