@@ -33,7 +33,7 @@ SHOPS_SHOWN, PRODUCTS_SHOWN = 10, 20
 # The merchants whose wines we add. `is_followed`: we follow the shop, and it has sent no list of its own since.
 SHOPS = """
 SELECT merchant.id, merchant.name, merchant.delivers_to, catalogue.as_of AS listed_at, source.paused_at,
-       source.id IS NOT NULL AND (
+       source.id AS source_id, source.id IS NOT NULL AND (
            SELECT settings ? 'source' FROM pricing_cataloguefile
            WHERE merchant_id = merchant.id AND settings IS NOT NULL ORDER BY id DESC LIMIT 1
        ) IS TRUE AS is_followed
@@ -46,6 +46,11 @@ WHERE merchant.adds_wines
 # When the `shop` last confirmed the `listing`, as in listings/state.py, and whether an offer would have lapsed since.
 SEEN_AT = "greatest(listing.occurred_at, CASE WHEN listing.file_asked IS NOT NULL THEN shop.listed_at END)"
 IS_CONFIRMED = f"{SEEN_AT} > CASE WHEN shop.is_followed THEN %(read_since)s ELSE %(sent_since)s END"
+# A list that we write from a shop's pages repeats those that we have not read again, and those that have failed.
+PAGE_SEEN_AT = """(
+    SELECT CASE WHEN page.failures = 0 THEN page.read_at ELSE listing.occurred_at END FROM pricing_sitemappage page
+    WHERE page.source_id = shop.source_id AND page.url_hash = split_part(listing.source_id, '/', 2)
+)"""
 #   shop      those that count, as in `Shopper.counts`, without the followed ones that we can no longer read
 #   document  all that can be checked before a listing is looked up, since a word may be in very many
 # OFFSET 0 makes the planner take these steps in order, and stop at the limit.
@@ -64,7 +69,8 @@ SELECT shop.name AS shop, document.is_wine, listing.* FROM (
 ) document
 JOIN shop ON shop.id = document.merchant_id
 CROSS JOIN LATERAL (
-    SELECT title, price, currency, terms, url, {SEEN_AT} AS seen_at FROM pricing_listing listing
+    SELECT title, price, currency, terms, url, least({SEEN_AT}, {PAGE_SEEN_AT}) AS seen_at
+    FROM pricing_listing listing
     WHERE {IS_CURRENT} AND {IS_CONFIRMED} AND currency = ANY (%(currencies)s)
       AND NOT starts_with(source_id, 'page/')  -- a pasted page, whose address may be its user's own
     OFFSET 0

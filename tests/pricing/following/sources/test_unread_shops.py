@@ -1,6 +1,9 @@
 """A shop is not healthy if its list has no prices, or if most of its wines get no offer."""
 
+from datetime import timedelta
+
 import pytest
+from django.db.models import F
 from django.utils import timezone
 
 from jobs.models import Incident
@@ -8,6 +11,10 @@ from pricing.following.sources import services
 from pricing.freshness import missing_prices
 from pricing.listings import services as listings_services
 from pricing.models import Listing, Merchant, SitemapPage
+from pricing.search import unread_index
+from pricing.search.syntax import parse_search
+from pricing.search.unread import find_unread
+from pricing.shopper import Shopper
 from tests.helpers.catalogues.importing import at, csv, prices, taken
 from tests.helpers.sources.following import check, follow
 from tests.helpers.sources.sitemap_shops import offer, product, urlset
@@ -128,3 +135,14 @@ def test_pages_whose_prices_are_in_doubt_count(site):
     check(source)
     [summary] = alarms(timezone.now()).values()
     assert ("3 of the 3 wines" in summary, "gives different prices" in summary) == (True, True)
+
+
+@pytest.mark.parametrize(("days", "failures", "is_old"), [(5, 0, True), (0, 0, False), (0, 1, True)])
+def test_an_unread_product_was_last_seen_when_its_page_answered(site, days, failures, is_old):
+    page = site.shows("/p", product("Bodega Alba Malbec 2019 Rioja", offer("20.00")))
+    follow(site.shows("/all.xml", urlset(page)))
+    Listing.objects.update(wine=None, matched_by="", occurred_at=F("occurred_at") - timedelta(days=20))
+    SitemapPage.objects.update(read_at=F("read_at") - timedelta(days=days), failures=failures)
+    unread_index.update_next(Merchant.objects.get(), now=timezone.now())
+    [shop] = find_unread(parse_search("alba"), Shopper(), now=timezone.now())
+    assert shop.products[0].note.startswith("last seen") == is_old
