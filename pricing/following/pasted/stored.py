@@ -21,6 +21,7 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
         del reading["product"]["other_combinations"]  # they are among the variants by now
         del reading["product"]["has_other_counts"]
         del reading["product"]["has_stock_count"]
+        del reading["product"]["describes_other_size"]
         del reading["product"]["ignores_tax_flag"]
         _move_beside_product(reading)
     return dumped

@@ -88,5 +88,6 @@ class PageProduct:
     notices: tuple[str, ...] | None = ()  # words such as “sold out” near it. None in a stored reading that lacks them
     has_other_counts: bool = False  # such as instalments, near its price. It is not stored
     has_stock_count: bool = False  # such as “Last 6 bottles”, near its price. It is not stored
+    describes_other_size: bool = False  # such as a magnum, and no attribute has a size. It is not stored
     ignores_tax_flag: bool = False  # see tax_flag.py. It is not stored
     is_as_marked_up: bool | None = False  # all its prices are the markup's. None in a stored reading that does not say

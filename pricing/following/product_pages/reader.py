@@ -22,7 +22,7 @@ from pricing.following.product_pages.product import PageProduct, PageTooComplexE
 from pricing.following.product_pages.unmarked import likely_prices
 from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
 from pricing.following.product_pages.variants.cases import read_minimum, sell_by, settle_case
-from pricing.following.product_pages.variants.facts import read_facts, read_marked_up_tags
+from pricing.following.product_pages.variants.facts import read_description, read_facts, read_marked_up_tags
 from pricing.following.product_pages.variants.names import add_facts, name_group
 from pricing.following.product_pages.variants.prestashop_form import CombinationForm, find_form
 from pricing.following.product_pages.variants.woocommerce_form import read_variations
@@ -32,6 +32,7 @@ from pricing.following.product_pages.visible.product_area import ProductArea, fi
 from pricing.following.product_pages.wording import shop_words
 from pricing.following.product_pages.wording.bottles_left import has_stock_count
 from pricing.following.product_pages.wording.counts import has_other_counts
+from pricing.following.product_pages.wording.described_sizes import names_other_size
 from pricing.origins.tags import join_tags
 from security.capped_process import CapExceededError, run_capped
 
@@ -126,6 +127,7 @@ def _find_product(
         notices=list_notices(shown, area),
         has_other_counts=any(has_other_counts(line.text) for line in area.lines.values()),
         has_stock_count=any(has_stock_count(line.text) for line in area.lines.values()),
+        describes_other_size=not described.size and names_other_size(read_description(own_part, markup.own_nodes)),
     )
     return _VisiblePage(page, url, markup, shown, area, own_part, facts, form, product)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 
 from selectolax.lexbor import LexborNode
 
@@ -18,6 +19,8 @@ from pricing.tables.kinds import is_amount
 MAX_NAME_LENGTH = 40
 MAX_VALUE_LENGTH = 120  # a longer text is a description
 _TAG_PROPERTIES = ("countryoforigin", "color", "keywords")
+_DESCRIPTIONS = '[itemprop="description"], [class*="description"], [id*="description"]'
+MAX_DESCRIPTIONS = 10
 _CONTROLS = "select, input, button"  # these offer a choice
 
 
@@ -34,6 +37,13 @@ def read_facts(own_part: OwnPart, products: list[Node]) -> list[Attribute]:
         if is_short and not is_price:
             facts.append(Attribute(name, tuple(value.split(", "))))
     return facts
+
+
+def read_description(own_part: OwnPart, products: list[Node]) -> str:
+    """Returns the product's descriptions in the markup and on the page, as one text."""
+    marked_up = [text_of(product.get("description")) for product in products[:MAX_DESCRIPTIONS]]
+    shown = [_text(element) for element in islice(own_part.select(_DESCRIPTIONS), MAX_DESCRIPTIONS)]
+    return ". ".join([*map(clean_text, marked_up), *shown])
 
 
 def read_marked_up_tags(products: list[Node]) -> str:

@@ -115,6 +115,9 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
         is_clear = _has_clear_size(name, product.name, by_name, known)
         if old and all(variant.is_price_unread for variant in variants):
             listings[name] = replace(old, is_current=False, doubt=labels.VARIANT_PRICE_UNREAD)
+        elif _may_be_other_size(product):
+            placeholder = PageListing(name, in_stock=True)
+            listings[name] = replace(old or placeholder, is_current=False, doubt=labels.PRICE_UNCLEAR)
         elif is_clear and (chosen := _choose(name, product, variants, old)):
             listings[name] = _listing(name, chosen, product, url, old)
         else:
@@ -337,6 +340,14 @@ def _has_clear_size(name: str, product_name: str, names: Iterable[str], known: I
     if any(read_listing(each).packing == BOTTLE for each in _sizes_of(name, [*others, *known])):
         return False
     return not others or len({read_listing(split_title(each)[1]).name for each in (name, product_name)}) == 1
+
+
+def _may_be_other_size(product: PageProduct) -> bool:
+    """Returns whether the page sells one variant, and only its description names a size: not the standard one."""
+    if not product.describes_other_size or len(product.variants) != 1:
+        return False
+    [variant] = product.variants
+    return variant.in_stock and read_details(product, variant).packing is None
 
 
 def _choose(name: str, product: PageProduct, variants: list[Variant], old: PageListing | None) -> Variant | None:

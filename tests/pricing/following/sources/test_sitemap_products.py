@@ -84,3 +84,46 @@ def test_a_variant_with_its_barcode_keeps_its_id_under_a_corrected_name(barcode,
         page = product(name, offer("20", sku="a", gtin13=barcode))
         listings = read_listings(extract_product(page, "text/html; charset=utf-8", URL), URL, listings)
     assert (listings[0].key == "Clos Essai Merlot 2019") is keeps_id
+
+
+def described(text, *, name=WINE, body=""):
+    return product(name, offer("45"), body=f'<div class="product-description"><p>{text}</div>{body}')
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Ripe and long. This magnum will keep for decades.",
+        "Dunkle Frucht, abgefüllt in der 1,5 l Flasche.",
+        "Un rouge souple, en demi-bouteille.",
+        "Sweet and fresh (37.5cl). Also good with cheese.",
+    ],
+)
+def test_another_size_in_the_description_holds_the_offer_back_until_the_page_is_clear(text):
+    assert on_offer(described(text)) == {}
+    assert on_offer(described("Ripe."), described(text)) == {}
+    assert on_offer(described(text), described("Ripe.")) == {"": "45.00"}
+
+
+def test_so_does_one_in_the_description_of_the_markup():
+    page = wine(offer("45")).replace(b'"brand"', b'"description": "<p>A magnum.</p>", "brand"')
+    assert on_offer(page) == {}
+
+
+@pytest.mark.parametrize(
+    "page",
+    [
+        described("Also available as a magnum."),
+        described("Tasted from magnum: 95 points."),
+        described("9,000 bottles and 300 magnums were made."),
+        described("Bottled as 75cl and 150cl."),
+        described("Aged in 500 l casks. Sugar 1,5 g/l, from 0.5 hectares. Its magnum opus."),
+        described("Ripe.", body="<p>A magnum counts as two bottles for delivery."),
+        described("Best from a magnum.", body="<table><tr><td>Size<td>75 cl</table>"),
+        described("Best from a magnum.", name=f"{WINE} 75cl"),
+        described("A fine magnum.", name=f"{WINE} Magnum"),
+    ],
+    ids=range(9),
+)
+def test_other_words_about_sizes_hold_nothing_back(page):
+    assert list(on_offer(page).values()) == ["45.00"]
