@@ -25,6 +25,7 @@ from pricing import labels
 from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
+from pricing.freshness import lapses
 from pricing.listings.identifying import wines
 from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, PriceHistory, Wine
 from pricing.names import codes
@@ -93,6 +94,15 @@ class MerchantAdmin(EditingAdmin):
     search_fields = ("id", "name")
     exclude = ("created_at",)
     formfield_overrides = {models.URLField: {"assume_scheme": "https"}}
+    actions = ("end_offers",)
+
+    @admin.action(description="End offers until the next prices arrive", permissions=["change"])
+    def end_offers(self, request: HttpRequest, queryset: QuerySet[Merchant]) -> None:
+        for merchant in queryset.order_by("pk"):
+            with transaction.atomic():  # the change and its log entry
+                offers = count_of(lapses.end_all_offers(merchant=merchant, now=timezone.now()), "offer")
+                self.log_change(request, merchant, f"Ended {offers}.")
+            self.message_user(request, labels.OFFERS_ENDED.format(offers=offers, shop=merchant.name))
 
     def get_readonly_fields(self, request: HttpRequest, obj: Merchant | None = None) -> tuple[str, ...]:
         return ("id", "created_at") if obj else ()

@@ -12,6 +12,7 @@ from typing import Any
 
 import structlog
 from django.conf import settings
+from django.db import transaction
 from django.db.models import Exists, Max, OuterRef, Q, QuerySet, Subquery
 from django.db.models.functions import Coalesce, Greatest
 from django.utils import timezone
@@ -21,7 +22,16 @@ from jobs.scheduler.job import Run
 from pricing import callbacks
 from pricing.following.sources.checks import sends_price_lists
 from pricing.following.sources.retries import has_failed_too_long
-from pricing.models import AnyOffer, CatalogueFile, Merchant, PastedPage, PriceSource, ShopRhythm, SigningSecret
+from pricing.models import (
+    AnyOffer,
+    CatalogueFile,
+    Listing,
+    Merchant,
+    PastedPage,
+    PriceSource,
+    ShopRhythm,
+    SigningSecret,
+)
 from pricing.offers.services import lapse_offers
 
 log = structlog.get_logger(__name__)
@@ -29,6 +39,7 @@ log = structlog.get_logger(__name__)
 SHOP_UNREADABLE = "the shop could not be read"
 SHOP_PAUSED = "the shop is paused"
 MERCHANT_SILENT = "the merchant has sent nothing"
+ENDED_BY_OPERATOR = "an operator has ended the merchant’s offers"
 WINES_AT_ONCE = 1_000
 
 
@@ -47,6 +58,16 @@ def end_unconfirmed_offers(run: Run) -> None:
         elif merchant.silence_warned_at <= half_limit_ago:
             ended += _lapse(run, merchant, seen_before=merchant.silence_warned_at, why=MERCHANT_SILENT)
             run.progress(ended)
+
+
+def end_all_offers(*, merchant: Merchant, now: datetime) -> int:
+    """Lets all offers of a merchant lapse, until it sends their prices again. Returns their number."""
+    with transaction.atomic():
+        priced = Listing.objects.filter(merchant=merchant, price__isnull=False)
+        locked = list(priced.select_for_update().order_by("source_id").values_list("pk", flat=True))
+        Listing.objects.filter(pk__in=locked).update(price=None, price_digest=None)
+        wine_ids = AnyOffer.objects.filter(merchant=merchant, withdrawn_at=None).values_list("wine_id", flat=True)
+        return lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, why=ENDED_BY_OPERATOR, now=now)
 
 
 def senders_with_offers() -> QuerySet[Any]:
