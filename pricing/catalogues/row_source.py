@@ -21,7 +21,7 @@ from pricing.catalogues.completeness import ListOutline
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
 from pricing.catalogues.readers.cells.availability import is_sold_out, is_unavailable
-from pricing.catalogues.readers.cells.prices import is_amount, is_no_price
+from pricing.catalogues.readers.cells.prices import is_amount
 from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
@@ -255,8 +255,8 @@ class CatalogueReader:
 
 
 def _is_unpriced_stock(row: RawRow) -> bool:
-    """Returns whether a row would end its offer without saying that it has sold out."""
-    return is_no_price(row.price) and not (is_sold_out(row.price) or is_unavailable(row.availability))
+    """Returns whether a row without an amount would end its offer without saying that it has sold out."""
+    return not (is_sold_out(row.price) or is_unavailable(row.availability))
 
 
 EXCERPT_LENGTH = 20_000  # characters

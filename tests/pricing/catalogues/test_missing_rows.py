@@ -21,6 +21,7 @@ from tests.helpers.catalogues.importing import at, csv, prices, row, shelf, take
 from tests.helpers.pricing.admin import staff
 
 ALL, NINE, SEVEN, FOUR = range(1, 11), range(1, 10), range(1, 8), range(1, 5)
+REDS, WHITES = range(1, 6), range(6, 11)
 
 
 def outline(ids, *, days_ago=0):
@@ -61,6 +62,12 @@ def send_price(merchant, n, *, day):
 
 def gone():
     return [n for n in ALL if f"wn_{n}" not in prices()]
+
+
+def sold_out():
+    ended = AnyOffer.objects.exclude(withdrawn_at=None)
+    wine_ids = [offer.wine_id for offer in ended if offer.withdrawn_at != offer.lapsed_at]
+    return [n for n in ALL if f"wn_{n}" in wine_ids]
 
 
 def questions():
@@ -116,6 +123,57 @@ def test_rows_lapse_unless_they_come_in_parts_and_we_ask_if_we_cannot_tell(send,
     for day, numbers in enumerate(files):
         send(day, numbers)
     assert (gone(), bool(questions())) == (lapsed, is_asked)
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("first_policy", ["lapse", "keep"], ids=["lapsed", "kept as before an upgrade"])
+def test_a_part_that_comes_again_does_not_sell_out_the_other_part(send, client, merchant, first_policy):
+    send(0, WHITES, absent=first_policy)
+    send(1, REDS)
+    for day in (2, 12):
+        send(day, REDS, absent="lapse")
+    assert (gone(), sold_out(), len(questions())) == (list(WHITES), [], 1)
+    answer(client, merchant, "parts")
+    send(13, REDS)
+    assert (gone(), questions()) == ([], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_part_that_comes_again_leaves_a_kept_offer_that_the_api_has_confirmed(send, merchant):
+    send(0, WHITES, absent="keep")
+    send(1, REDS)
+    send_price(merchant, 10, day=2)
+    send(3, REDS, absent="lapse")
+    assert gone() == [6, 7, 8, 9]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_after_the_answer_whole_the_other_rows_are_sold_out(send):
+    send(0, WHITES)
+    send(1, REDS)
+    send(12, REDS, short_files="whole")
+    assert (sold_out(), questions()) == (list(WHITES), [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_list_with_new_ids_is_whole_when_it_comes_again(send):
+    send(0, ALL)
+    send(1, [], *(row(n, id=f"new-{n}") for n in ALL))
+    file = send(2, [], *(row(n, id=f"new-{n}") for n in NINE))
+    assert (file.is_complete, gone(), questions()) == (True, [10], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_part_of_the_usual_size_is_refused_if_it_has_lost_its_prices(send):
+    send(0, WHITES, short_files="parts")
+    send(1, REDS)
+    file = send(2, [], *(row(n, "") for n in REDS))
+    assert (file.status, gone()) == ("refused", [])
 
 
 @pytest.mark.slow

@@ -72,7 +72,7 @@ def test_the_wines_that_we_do_read_still_reach_their_alerts():
     assert missing_prices.find_open_alarms() == {}
 
 
-@pytest.mark.parametrize("price", ["", "0.00"])
+@pytest.mark.parametrize("price", ["", "0.00", "#REF!", "ask us"])
 def test_a_sent_list_without_any_price_is_refused(price):
     send(*wines(4))
     file = send(*wines(4, price=price), "x,Bodega Otra Malbec 2019,ask us,USD,", hours=1)
