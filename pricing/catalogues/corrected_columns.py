@@ -139,8 +139,11 @@ def _read_columns(file: CatalogueFile) -> set[tuple[str, str]]:
 
 
 def _has_other_price_column(file: CatalogueFile, last: CatalogueFile) -> bool:
+    """Returns whether we took the wrong column. If the last file lacked the right one, its prices may be true."""
     before = {key for key, kind in _read_columns(last) if kind in PRICE_KINDS}
-    return not any(key in before and kind in PRICE_KINDS for key, kind in _read_columns(file))
+    chosen = {key for key, kind in _read_columns(file) if kind in PRICE_KINDS}
+    available = {key for sheet in last.sheets or () for key, _ in _kinds(sheet)}
+    return chosen.isdisjoint(before) and chosen <= available
 
 
 def return_to_known_wines(file: CatalogueFile, *, now: datetime) -> None:

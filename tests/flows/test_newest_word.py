@@ -147,6 +147,17 @@ def test_corrected_columns_take_their_prices_out_of_the_history_and_are_no_drop(
     assert RemovedPrice.objects.count() == 3
 
 
+@pytest.mark.parametrize(("columns", "cells"), [("new,currency,a", "x"), ("new,currency,a,old", "x,40")])
+def test_corrected_columns_keep_the_history_if_the_earlier_lists_lacked_the_new_price_column(columns, cells):
+    head = "id,title,size,vintage,old,currency,a"
+    for days_ago, price in ((3, 45), (2, 40)):
+        send(f"{row(1, price)},x", head=head, days_ago=days_ago, chosen_columns={"": {"old": "price", "a": ""}})
+    run_pending()
+    chosen = {"": {"new": "price", "old": "", "a": "category"}}
+    file = send(f"{row(1, 42)},{cells}", head=f"id,title,size,vintage,{columns}", chosen_columns=chosen)
+    assert (file.is_correction, prices(), RemovedPrice.objects.count()) == (True, {"wn_1": "42.00"}, 0)
+
+
 def test_corrected_columns_keep_the_history_of_offers_that_they_do_not_change():
     head = f"{HEAD},a"
     send(f"{row(1, 45)},x", head=head, days_ago=3)
