@@ -143,3 +143,9 @@ def test_a_bottle_loses_another_estates_wine_unless_its_owner_chose_that():
     Bottle.objects.filter(pk=chosen.pk).update(wine=margaux, linked_by=MatchedBy.PERSON)
     upgrade()
     assert [state(bottle)[0] for bottle in (matched, chosen, own)] == [None, margaux, margaux]
+
+
+def test_one_of_a_producers_two_names_may_be_that_of_a_place():
+    sell("a", {"Bolgheri Merlot 2016 | Bolgheri": 80})
+    bottle = typed("Bolgheri (Aldaro) Merlot", producer="Bolgheri (Aldaro)")
+    assert state(bottle) == (None, Wine.objects.get())
