@@ -29,7 +29,7 @@ NO_WINDOW: tuple[int | None, int | None] = (None, None)
 # Spreadsheets write 2 as `2.0`, and people as `2x` or `2 bottles`.
 _QUANTITY = re.compile(
     r"(?:[x×] ?)?([0-9]{1,9}|1[,. ]000)(?:[.,]00?)? ?"
-    r"(?:[x×]|b(?:t|ott|ot|out)[a-z]*|fl[a-z]*|st[a-zü]*|pcs|pz|kpl)?\.?",
+    r"(?:[x×]|b(?:t|ott|ot|out)[a-z]*|fl[a-z]*|st[a-zü]*|pcs|pz|kpl|本|left)?\.?",
     re.IGNORECASE,
 )
 _YEARS = re.compile(r"(?<![0-9])((?:1[89]|20)[0-9]{2})(?![0-9])(?: ?[-–/] ?([0-9]{2})(?![0-9]|[-/.][0-9]))?")

@@ -183,6 +183,7 @@ class DetailsReader:
         return self.field(kind, self._price, kind, cell, currency, bottles, default=NO_PRICE) if cell else NO_PRICE
 
     def _parse_price(self, kind: str, cell: str, row_currency: str, bottles: int) -> Price:
+        cell = price_cells.drop_known_words(cell, bottles)
         parse = self._market_amount if kind in MARKET_KINDS else self._amount
         amount = price_cells.to_price(parse(cell), cell, bottles)
         if amount is None:

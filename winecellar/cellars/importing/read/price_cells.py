@@ -13,6 +13,8 @@ from pricing.money import CENT
 from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
 from pricing.money.number_format import NumberStyle, UnclearNumbersError, count_decimals, detect_numbers
+from pricing.tables.headers import PER_CASE
+from pricing.tables.price_words import split_price_words
 from winecellar.cellars.bottles.cells import EMPTY_WORDS, RowError, quote
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
@@ -33,6 +35,16 @@ def to_price(amount: Decimal | None, cell: str, bottles: int = 1) -> Decimal | N
     if price and price > LARGEST_PRICE:
         raise RowError(labels.PRICE_OUT_OF_RANGE.format(cell=quote(cell), maximum=LARGEST_PRICE))
     return price or None
+
+
+def drop_known_words(cell: str, bottles: int) -> str:
+    """Drops words such as “incl. VAT” or “each” from the price of so many bottles, unless they may contradict that."""
+    worded = split_price_words(cell)
+    if worded is None or worded.per == PER_CASE:
+        return cell
+    if bottles > 1 and (worded.per or worded.says_each):
+        return cell
+    return worded.amount
 
 
 def has_currency(cell: str) -> bool:
