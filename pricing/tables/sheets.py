@@ -75,7 +75,13 @@ class Sheet:
 
 
 def read_sheets(
-    stream: BinaryIO, *, kinds: Sequence[Kind], limits: FileLimits, encoding: str = "", has_summaries: bool = False
+    stream: BinaryIO,
+    *,
+    kinds: Sequence[Kind],
+    limits: FileLimits,
+    encoding: str = "",
+    currency: str = "",
+    has_summaries: bool = False,
 ) -> Iterator[Sheet]:
     """Yields the sheets that have cells. Read each before you ask for the next. Raises UnreadableFileError."""
     numbers = count(1)
@@ -85,7 +91,7 @@ def read_sheets(
             limits.check_rows(next(numbers), line=row.line)
             yield row
 
-    for text in open_texts(stream, encoding=encoding, limits=limits):
+    for text in open_texts(stream, encoding=encoding, limits=limits, currency=currency):
         if not text.name and _MARKUP.match(text.head):
             raise UnreadableFileError("This is a web page, XML or JSON. Save the table as CSV or as a workbook.")
         sheet = Sheet(text, kinds, has_summaries=has_summaries)

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import BinaryIO, cast
 
+from pricing.money.local_signs import find_local_signs
 from pricing.tables.compression import decompress
 from pricing.tables.decoding import decode, encoding_named
 from pricing.tables.limits import MAX_LINE_LENGTH, FileLimits, UnreadableFileError
@@ -98,17 +99,20 @@ class Text:
         self.ended = True
 
 
-def open_texts(stream: BinaryIO, *, encoding: str, limits: FileLimits, decimal_sign: str = "") -> Iterator[Text]:
+def open_texts(
+    stream: BinaryIO, *, encoding: str, limits: FileLimits, decimal_sign: str = "", currency: str = ""
+) -> Iterator[Text]:
     """Yields the text of a file, or of each sheet with cells. A text cannot be read after the next one was requested.
 
-    A workbook's numbers get the `decimal_sign`, or a point. Raises UnreadableFileError.
+    A workbook's numbers get the `decimal_sign`, or a point. `currency` is that of the file's sender.
+    Raises UnreadableFileError.
     """
     beginning, stream = peek(stream, len(ZIP))
     if beginning not in (ZIP, OLD_EXCEL):
         yield open_stream(stream, encoding=encoding, limits=limits)
         return
     is_empty = True
-    for name, hidden, pieces in read_workbook(stream, limits, decimal_sign or "."):
+    for name, hidden, pieces in read_workbook(stream, limits, decimal_sign or ".", find_local_signs(currency)):
         is_empty = False
         text = Text(pieces, name, hidden)
         yield text

@@ -36,10 +36,10 @@ def main() -> None:
     warnings.simplefilter("ignore")  # about drawings and styles, which are not needed
     # openpyxl imports NumPy if it is installed, as with the extra `labels`. Its threads would use up the memory.
     sys.modules["numpy"] = None  # type: ignore[assignment]
-    limits, decimal_sign = json.loads(sys.argv[1])
+    limits, decimal_sign, own_signs = json.loads(sys.argv[1])
     with open(sys.stdout.fileno(), "w", encoding="utf-8", errors="replace", closefd=False) as out:
         try:
-            convert(sys.stdin.buffer, out, FileLimits(*limits), decimal_sign)
+            convert(sys.stdin.buffer, out, FileLimits(*limits), decimal_sign, tuple(own_signs))
             message = ["end"]
         except UnreadableFileError as error:
             message = ["error", error.reason]
@@ -50,14 +50,16 @@ def main() -> None:
         out.write(f"{MARK}{json.dumps(message)}\n")
 
 
-def convert(file: BinaryIO, out: TextIO, limits: FileLimits, decimal_sign: str) -> None:
+def convert(
+    file: BinaryIO, out: TextIO, limits: FileLimits, decimal_sign: str, own_signs: tuple[str, ...] = ()
+) -> None:
     writer = csv.writer(out, lineterminator="\n")
     rows = size = 0
     for count, sheet in enumerate(_open(file, limits), start=1):
         if count > MAX_SHEETS:
             raise UnreadableFileError(f"The workbook has more than {MAX_SHEETS} sheets. Split it into several files.")
         line = width = 0
-        for number, cells in _texts(sheet, decimal_sign):
+        for number, cells in _texts(sheet, decimal_sign, own_signs):
             if not line:
                 out.write(f"{MARK}{json.dumps(['sheet', sheet.name or str(count), sheet.hidden])}\n")
             out.write("\n" * (number - line - 1))
@@ -103,11 +105,11 @@ def _cap(*, rows: int, unpacked: int) -> None:
             resource.setrlimit(name, (cap, resource.getrlimit(name)[1]))
 
 
-def _texts(sheet: SheetCells, decimal_sign: str) -> Iterator[tuple[int, list[str]]]:
+def _texts(sheet: SheetCells, decimal_sign: str, own_signs: tuple[str, ...]) -> Iterator[tuple[int, list[str]]]:
     """Yields the rows with text, without the empty cells at their end. Repeats cells that are merged downwards."""
     merged: dict[int, tuple[int, str]] = {}  # the last row and the text, by column
     for number, values in sheet.rows:
-        cells = [to_text(value, decimal_sign) for value in values]
+        cells = [to_text(value, decimal_sign, own_signs) for value in values]
         while cells and not cells[-1]:
             cells.pop()
         if len(cells) > MAX_COLUMNS:

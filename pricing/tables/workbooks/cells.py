@@ -32,7 +32,7 @@ class Formatted(NamedTuple):
     code: str
 
 
-def to_text(value: object, decimal_sign: str) -> str:
+def to_text(value: object, decimal_sign: str, own_signs: tuple[str, ...] = ()) -> str:
     if value is None:
         return ""
     if isinstance(value, str):
@@ -42,7 +42,7 @@ def to_text(value: object, decimal_sign: str) -> str:
     if isinstance(value, (int, float)):
         return _format_number(value).replace(".", decimal_sign)
     if isinstance(value, Formatted):
-        return write_as_shown(value.number, to_text(value.number, decimal_sign), value.code)
+        return write_as_shown(value.number, to_text(value.number, decimal_sign), value.code, own_signs)
     if isinstance(value, datetime):
         return value.date().isoformat() if value.time() == time() else value.isoformat(" ")
     return str(value)

@@ -26,9 +26,11 @@ PIECE = 1 << 16
 ROOT = Path(__file__).parents[3]  # where the child finds this package
 
 
-def read_workbook(stream: BinaryIO, limits: FileLimits, decimal_sign: str) -> Iterator[tuple[str, bool, Iterator[str]]]:
+def read_workbook(
+    stream: BinaryIO, limits: FileLimits, decimal_sign: str, own_signs: tuple[str, ...] = ()
+) -> Iterator[tuple[str, bool, Iterator[str]]]:
     """Yields each sheet with cells: its name, whether it is hidden, and its CSV. Raises UnreadableFileError."""
-    command = [sys.executable, "-m", "pricing.tables.workbooks", json.dumps([astuple(limits), decimal_sign])]
+    command = [sys.executable, "-m", "pricing.tables.workbooks", json.dumps([astuple(limits), decimal_sign, own_signs])]
     with tempfile.TemporaryFile() as file:
         shutil.copyfileobj(stream, file)
         file.seek(0)

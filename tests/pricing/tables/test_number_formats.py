@@ -5,6 +5,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from pricing.money.local_signs import find_local_signs
 from pricing.tables.workbooks import ods
 from pricing.tables.workbooks.cells import Formatted, to_text
 from tests.helpers.tables.workbooks import ods_file, ods_row
@@ -52,6 +53,24 @@ from tests.helpers.tables.workbooks import ods_file, ods_row
 )
 def test_an_excel_format_adds_its_texts(number, code, text):
     assert to_text(Formatted(number, code), ".") == text
+
+
+@pytest.mark.parametrize(
+    ("currency", "number", "code", "text"),
+    [
+        ("ALL", 900, '#,##0 "lekë"', "900"),
+        ("AED", 90, "[$د.إ.\u200f-3801] 0", "90"),
+        ("AED", 90, '"د.إ" 0', "90"),
+        ("PEN", 0, '"S/" 0;-0;"S/" "-"', "0"),
+        ("PEN", 90, '"S/"0" IB"', "90 IB"),
+        ("EUR", 90, '"S/"0', "S/ 90"),
+        ("EUR", 90, '0" лв."', "90 лв."),
+        ("EUR", 90, '0" €"', "€ 90"),
+        ("", 90, '"S/"0', "S/ 90"),
+    ],
+)
+def test_a_local_sign_is_left_out_only_if_it_is_that_of_the_senders_currency(currency, number, code, text):
+    assert to_text(Formatted(number, code), ".", find_local_signs(currency)) == text
 
 
 @pytest.mark.parametrize(

@@ -41,6 +41,7 @@ class CellarFile(NamedTuple):
     encoding: str = ""
     sheets: Mapping[str, Mapping[str, Any]] = {}
     previewed_sheets: frozenset[str] = frozenset()
+    currency: str = ""  # of prices without a sign
 
 
 def open_sheets(file: CellarFile, limits: CellarLimits) -> Iterator[Sheet]:
@@ -50,7 +51,9 @@ def open_sheets(file: CellarFile, limits: CellarLimits) -> Iterator[Sheet]:
     """
     file_limits = FileLimits(text_bytes=limits.text_bytes, inflation=MAX_INFLATION, rows=limits.total)
     stream = io.BytesIO(file.content)
-    return read_sheets(stream, kinds=RECOGNIZED, limits=file_limits, encoding=file.encoding, has_summaries=True)
+    return read_sheets(
+        stream, kinds=RECOGNIZED, limits=file_limits, encoding=file.encoding, currency=file.currency, has_summaries=True
+    )
 
 
 @contextmanager

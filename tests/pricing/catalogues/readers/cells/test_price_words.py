@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.reading import take, workbook
 from tests.helpers.catalogues.small_lists import ASKS, case, cases, choose, lines, read_offers
 
 IN_BOND = "in bond, tax excluded"
@@ -89,3 +89,11 @@ def test_a_workbook_with_such_number_formats_keeps_its_offers():
         "120 TRY for 750 ml, 4 in stock",
         f"30 GBP for 750 ml, {IN_BOND}, 2 in stock",
     ]
+
+
+@pytest.mark.slow
+def test_a_workbook_may_have_any_sign_of_the_merchants_own_currency():
+    rows = [["Wine", "Price"], ["Barolo 2019", 120], ["Chablis 2020", 30], ["Rioja 2020", 40]]
+    formats = {"B2": '"S/"#,##0.00', "B3": r"[$S/.-280A]\ #,##0.00", "B4": "[$₡-140A]#,##0.00"}
+    taken = take(workbook(rows, formats=formats), currency="PEN")
+    assert [row.price for row in taken.raw] == ["120", "30", "₡ 40"]

@@ -1,0 +1,46 @@
+"""The words that a workbook's number format adds to a cell cost a collector no bottle and no price."""
+
+from decimal import Decimal
+
+import pytest
+
+from tests.helpers.cast import NOW
+from tests.helpers.catalogues.reading import workbook
+from tests.helpers.cellars.cast import cellar
+from tests.helpers.cellars.tables import table
+from winecellar.cellars.importing.plan import make_plan
+from winecellar.cellars.importing.preview.services import preview_file
+
+
+@pytest.mark.parametrize(
+    ("size", "price", "paid"),
+    [
+        ("75cl", "24 €/Fl.", Decimal(24)),
+        ("75cl", "£ 24 each", Decimal(24)),
+        ("75cl", "£ 24 IB", Decimal(24)),
+        ("6 x 75cl", "24 € inkl. MwSt.", Decimal(4)),
+        ("6 x 75cl", "£ 24 each", None),
+        ("6 x 75cl", "24 €/Fl.", None),
+        ("75cl", "£ 24 /case", None),
+        ("75cl", "£ 24 per glass", None),
+    ],
+)
+def test_a_price_counts_unless_its_words_may_mean_other_bottles(size, price, paid):
+    [lot] = table("Wine,Quantity,Size,Price", f"Vietti Barolo 2019,1,{size},{price}").lots
+    assert lot.details.paid == paid
+
+
+@pytest.mark.parametrize("quantity", ["4 本", "4 left"])
+def test_a_quantity_may_have_a_word(quantity):
+    assert table("Wine,Quantity", f"Vietti Barolo 2019,{quantity}").bottles == 4
+
+
+@pytest.mark.slow
+@pytest.mark.django_db
+def test_a_price_may_have_a_local_sign_of_the_cellars_currency():
+    own = cellar()
+    own.currency = "PEN"
+    own.save()
+    content = workbook([["Wine", "Quantity", "Price"], ["Vietti Barolo 2019", 1, 120]], formats={"C2": '"S/"0.00'})
+    [lot] = make_plan(preview_file(cellar=own, file_name="cellar.xlsx", content=content, now=NOW)).parsed.lots
+    assert (lot.details.paid, lot.details.paid_currency) == (120, "PEN")
