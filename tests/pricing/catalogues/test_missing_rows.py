@@ -97,6 +97,23 @@ def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
+def test_a_row_that_sells_out_under_a_new_id_is_sold_out_at_once(send):
+    send(0, ALL)
+    send(1, NINE, row(10, "sold out", id="new-10"))
+    assert sold_out() == [10]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(("before", "today"), [("sold out", "sold out"), (30, "#REF!")])
+def test_a_lot_that_sold_out_earlier_or_is_unreadable_does_not_sell_a_missing_row_out(send, before, today):
+    send(0, ALL, row(10, before, id="other-10"))
+    send(1, NINE, row(10, today, id="other-10"))
+    assert (gone(), sold_out()) == ([10], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("short_files", "lapsed"), [("parts", []), ("", [6, 7, 8, 9, 10])])
 def test_offers_that_were_kept_without_a_row_stay_only_if_the_merchant_sends_parts(send, short_files, lapsed):
     send(0, range(6, 11), absent="keep")
