@@ -75,7 +75,8 @@ def _try_out(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> str:
     results = {result.name: result for result in sheet_summaries.summarize(sheets)}
     unit_questions = {sheet["name"]: sheet["unit_question"] for sheet in unanswered}
     for form in sheet_forms:
-        form.result = results.get(form.sheet["name"])
+        if form.is_bound or not form.open_columns:  # otherwise the offers would be those of our guess
+            form.result = results.get(form.sheet["name"])
         form.unit_question = unit_questions.get(form.sheet["name"])
     return ""
 

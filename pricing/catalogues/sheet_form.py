@@ -14,12 +14,13 @@ from django import forms
 from django.core.paginator import Paginator
 from django.forms.boundfield import BoundWidget
 
+from pricing import labels
 from pricing.catalogues import example_offers, sheet_summaries
 from pricing.catalogues.column_choices import SheetChoice
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, LABELS, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
-from pricing.column_choice import ColumnChoiceForm
+from pricing.column_choice import ColumnChoiceForm, field_name
 from pricing.tables.columns import Column, Evidence, Kind
 from pricing.tables.headers import PER_BOTTLE, PER_CASE
 from pricing.tables.sheets import Row
@@ -28,6 +29,8 @@ MAX_COLUMNS_ON_PAGE = 80
 MAX_SHEETS_ON_PAGE = 20
 COLUMNS_IN_PART = MAX_COLUMNS_ON_PAGE // 2  # of a wide sheet, beside those that each part shows
 StoredSheet = Mapping[str, Any]  # see catalogues/readers/report/sheets.py
+OPEN = "?"  # the value of a select that has no answer yet
+REQUIRED = dict.fromkeys(("required", "invalid_choice"), labels.CHOOSE_ANSWER)
 UNIT_LABELS = {PER_BOTTLE: "One bottle", PER_CASE: "The whole case"}
 KIND_OF_ANSWER = {PER_BOTTLE: ColumnKind.BOTTLE_PRICE, PER_CASE: ColumnKind.CASE_PRICE}
 
@@ -42,8 +45,8 @@ class UnitAnswer(NamedTuple):
 class SheetForm(ColumnChoiceForm):
     """Chooses the columns of one of `CatalogueFile.sheets`, and whether it is imported if there are others.
 
-    The field `unit` answers the `unit_question`. It proposes no answer, since a wrong one gives false prices, but
-    shows the `saved_answer`.
+    No open question has an answer selected, since a wrong one gives false prices. The field `unit` answers the
+    `unit_question`, and shows the `saved_answer`. The field `verdict` says whether a sheet in question is imported.
     """
 
     def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
@@ -52,8 +55,7 @@ class SheetForm(ColumnChoiceForm):
         self.unit_question: Mapping[str, Any] | None = sheet.get("unit_question")  # older reports have none
         self.saved_answer: str = sheet.get("unit_answer", "")
         self.all_columns = [
-            Column(place, column["name"], column.get("proposal") or column["used_as"])
-            for place, column in enumerate(sheet["columns"])
+            Column(place, column["name"], column["used_as"]) for place, column in enumerate(sheet["columns"])
         ]
         self.open_kinds = {ColumnKind.PRICE}
         if self.asks_for_unit() and _has_bottle_price(self.all_columns):
@@ -69,7 +71,18 @@ class SheetForm(ColumnChoiceForm):
         self.fields["unit"] = forms.ChoiceField(
             choices=list(UNIT_LABELS.items()), widget=forms.RadioSelect, initial=self.saved_answer, required=False
         )
-        if not is_only:
+        shown = [column for column in columns if field_name(column) in self.fields]
+        self.open_columns = [column for column in shown if _is_in_question(sheet["columns"][column.place])]
+        for column in self.open_columns:
+            select = self.fields[field_name(column)]
+            assert isinstance(select, forms.ChoiceField)
+            select.choices = [(OPEN, labels.CHOOSE), *select.choices]  # type: ignore[misc]
+            select.initial = OPEN
+        if sheet.get("is_in_question") or self.add_prefix("verdict") in self.data:  # or it was, on the sent page
+            self.fields["verdict"] = forms.ChoiceField(
+                choices=list(labels.SHEET_ANSWERS.items()), widget=forms.RadioSelect, error_messages=REQUIRED
+            )
+        elif not is_only:
             is_offered = bool(sheet["questions"]) or not sheet["skipped"]
             self.fields["is_read"] = forms.BooleanField(label="Import this sheet", required=False, initial=is_offered)
 
@@ -85,6 +98,8 @@ class SheetForm(ColumnChoiceForm):
         return bool(self.unit_question or self.saved_answer)
 
     def is_imported(self) -> bool:
+        if "verdict" in self.fields:
+            return self["verdict"].value() != "no"
         return "is_read" not in self.fields or bool(self["is_read"].value())
 
     def questions(self) -> list[str]:
@@ -131,6 +146,11 @@ class SheetForm(ColumnChoiceForm):
     def clean(self) -> None:
         if (columns := self._list_columns()) is None:
             return
+        unanswered = [name for name, kind in self.cleaned_data.items() if kind == OPEN]
+        for name in unanswered:
+            self.add_error(name, labels.CHOOSE_KIND)
+        if unanswered:
+            return
         super().clean()
         kinds = {column.kind for column in columns}
         if kinds.isdisjoint(IDENTIFYING):
@@ -154,6 +174,12 @@ def _list_kinds(sheet: StoredSheet) -> list[Kind]:
     """Returns the kinds of the sheet's format. One that only this format has says itself whether it may repeat."""
     kinds = TABLES[Format(sheet["format"])].kinds
     return [replace(kind, several=kind.key in SEVERAL_KINDS) if kind.key in LABELS else kind for kind in kinds]
+
+
+def _is_in_question(column: Mapping[str, Any]) -> bool:
+    if "question" in column:
+        return bool(column["question"])
+    return not column.get("is_clear", True)  # all that older reports say
 
 
 def _has_bottle_price(columns: Sequence[Column]) -> bool:

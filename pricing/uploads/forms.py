@@ -12,17 +12,16 @@ from django.forms.boundfield import BoundField
 from pricing.catalogues import column_choices, sheet_summaries
 from pricing.catalogues.column_choices import SheetChoice
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
-from pricing.catalogues.sheet_form import SheetForm, StoredSheet, select_sheets
+from pricing.catalogues.sheet_form import REQUIRED, SheetForm, StoredSheet, select_sheets
 from pricing.column_choice import field_name
 from pricing.constants import CURRENCIES
 from pricing.following.sources.services import MAX_NAME_LENGTH
+from pricing.labels import CHOOSE
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant, PriceSource
 from pricing.tables.columns import Evidence
 from pricing.uploads import labels, previews
 from pricing.uploads.previews import DraftResult
 
-OPEN = "?"  # the value of a select that has no answer yet
-REQUIRED = dict.fromkeys(("required", "invalid_choice"), labels.CHOOSE_ANSWER)
 ColumnLine = tuple[BoundField, list[str]]  # a column's select, and some of its cells
 
 
@@ -68,22 +67,8 @@ class AskingSheetForm(SheetForm):
         super().__init__(data, sheet=sheet, **options)
         [self.result] = sheet_summaries.summarize([sheet])
         self.examples = [offer._replace(note=labels.reword(offer.note)) for offer in self.result.examples]
-        shown = [column for column in self.columns if field_name(column) in self.fields]
-        self._open = [column for column in shown if sheet["columns"][column.place]["question"]]
-        self.asked = {**asked, **{str(each.place): sheet["columns"][each.place]["question"] for each in self._open}}
-        for column in self._open:
-            select = self.fields[field_name(column)]
-            assert isinstance(select, forms.ChoiceField)
-            select.choices = [(OPEN, labels.CHOOSE), *select.choices]  # type: ignore[misc]
-            select.initial = OPEN
-        if sheet["is_in_question"] or self.add_prefix("verdict") in self.data:  # or it was, on the page that was sent
-            self.fields.pop("is_read", None)
-            self.fields["verdict"] = forms.ChoiceField(
-                choices=list(labels.SHEET_ANSWERS.items()), widget=forms.RadioSelect, error_messages=REQUIRED
-            )
-
-    def is_imported(self) -> bool:
-        return self["verdict"].value() != "no" if "verdict" in self.fields else super().is_imported()
+        questions = {str(column.place): sheet["columns"][column.place]["question"] for column in self.open_columns}
+        self.asked = {**asked, **questions}
 
     def sheet_questions(self) -> list[str]:
         of_columns = {column["question"] for column in self.sheet["columns"]}
@@ -99,14 +84,6 @@ class AskingSheetForm(SheetForm):
 
     def other_lines(self) -> list[ColumnLine]:
         return [line for line in self.lines() if line[0].name.removeprefix("column_") not in self.asked]
-
-    def clean(self) -> None:
-        unanswered = [field_name(each) for each in self._open if self.cleaned_data.get(field_name(each)) == OPEN]
-        if unanswered and self.is_imported():
-            for name in unanswered:
-                self.add_error(name, labels.CHOOSE_KIND)
-        else:
-            super().clean()
 
     def says_something(self) -> bool:
         return self.has_changed() or bool(self.unit_question and self.is_imported())
@@ -129,7 +106,7 @@ class PriceQuestionsForm(forms.Form):
     def __init__(self, data: Any, *, result: DraftResult, stored: CatalogueSettings) -> None:
         super().__init__(data)
         if result.needs_currency:
-            choices = [("", labels.CHOOSE), *((code, code) for code in sorted(CURRENCIES))]
+            choices = [("", CHOOSE), *((code, code) for code in sorted(CURRENCIES))]
             self._ask("currency", labels.WHICH_CURRENCY, choices, stored.currency or stored.merchant.currency)
         if result.needs_tax:
             self._ask("tax", labels.IS_TAX_INCLUDED, labels.TAX_ANSWERS.items(), stored.tax or stored.merchant.tax)

@@ -10,10 +10,6 @@ ENTER_NAME = "Enter the merchant’s name."
 IS_FOLLOWED = "You follow {shop}, so its prices come from its site. Remove that shop first, or enter another name."
 MAY_NOT_ADD_MERCHANT = "There is no merchant with this name, and you may not add one."
 
-CHOOSE = "Choose…"
-CHOOSE_KIND = "Choose what this column is, or “Not used”."
-CHOOSE_ANSWER = "Choose an answer."
-SHEET_ANSWERS = {"yes": "Import these rows as they are", "no": "Leave them out"}
 NEW_SHEET = "Should this new sheet be imported? You left out “{left_out}”, which this file no longer has."
 WHICH_CURRENCY = "Which currency are the prices in?"
 IS_TAX_INCLUDED = "Do the prices include VAT or sales tax?"

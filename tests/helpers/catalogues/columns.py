@@ -3,6 +3,7 @@
 from django.urls import reverse
 
 from pricing.catalogues.readers.cells.packs import is_pack
+from pricing.column_choice import field_name
 from pricing.models import CatalogueSettings
 from pricing.names.bottle_sizes import COUNT_MISSING
 from tests.helpers.catalogues.importing import csv, taken
@@ -25,9 +26,15 @@ def imported_by_older_release(shop, data, **kinds):
 
 
 def open_choice(client, file):
+    """Returns the form's address and values, as filled in by a person who agrees with each of our guesses."""
     address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
-    forms = client.get(address).context["forms"]
-    return address, {field.html_name: field.value() for form in forms for field in form if field.value()}
+    values = {}
+    for form in client.get(address).context["forms"]:
+        values |= {field.html_name: field.value() for field in form}
+        values |= {form.add_prefix(field_name(column)): column.kind for column in form.open_columns}
+        if "verdict" in form.fields:
+            values[form.add_prefix("verdict")] = "yes"
+    return address, {name: value for name, value in values.items() if value}
 
 
 def table(*lines):

@@ -8,10 +8,12 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing.catalogues import report
+from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Wine
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, go_on, prices, shelf, taken
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.pages.forms import find_form
 from tests.helpers.pricing.admin import staff
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -139,3 +141,34 @@ def test_a_table_of_wines_with_an_unclear_column_adds_nothing_until_it_is_named(
     assert not Wine.objects.exists()
     import_wines(tmp_path / "wines.csv", data, "--column", "Shipped=unused")
     assert Wine.objects.get().vintage == 2019
+
+
+@pytest.mark.slow
+def test_a_column_in_question_has_no_guess_selected_and_has_to_be_answered(client, merchant):
+    shelf(1)
+    file = taken(merchant, csv("Cuvée 1,2019,15,20", head="Wine,Vintage,Trade price USD,Shop price USD"))
+    staff(client, *RIGHTS)
+    page = client.get(reverse("admin:pricing_cataloguefile_columns", args=[file.pk]))
+    assert "Examples of what this choice would publish" not in page.text
+    form = find_form(page, "Save columns")
+    assert form.send(client).text.count(CHOOSE_KIND) == 2
+    assert CatalogueFile.objects.count() == 1
+
+    form.send(client, **{"sheet0-column_2": "", "sheet0-column_3": "price"})
+    go_on(CatalogueFile.objects.latest("pk"))
+    assert prices() == {"wn_1": "20.00"}
+
+
+@pytest.mark.slow
+def test_a_sheet_in_question_is_neither_imported_nor_left_out_without_an_answer(client, merchant):
+    shelf(1)
+    head = ["Wine", "Vintage", "Price USD"]
+    file = taken(merchant, workbook([head, ["Cuvée 1", 2019, 20]], [head, ["Cuvée 1", 2019, 15]]))
+    staff(client, *RIGHTS)
+    form = find_form(client.get(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])), "Save columns")
+    assert CHOOSE_ANSWER in form.send(client).text
+    assert CatalogueFile.objects.count() == 1
+
+    form.send(client, **{"sheet1-verdict": "no"})
+    go_on(CatalogueFile.objects.latest("pk"))
+    assert prices() == {"wn_1": "20.00"}

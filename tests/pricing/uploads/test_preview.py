@@ -7,6 +7,7 @@ import pytest
 
 from jobs.processes import registry
 from jobs.testing import run_pending
+from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
 from pricing.uploads import labels, previews
 from tests.helpers.catalogues.importing import csv
@@ -58,7 +59,7 @@ def test_all_questions_are_on_one_page_and_none_has_an_answer_selected(operator)
     assert "efused" not in preview.text
 
     unanswered = press(preview, "Show offers", act="publish")
-    assert (unanswered.text.count(labels.CHOOSE_KIND), unanswered.text.count(labels.CHOOSE_ANSWER)) == (2, 2)
+    assert (unanswered.text.count(CHOOSE_KIND), unanswered.text.count(CHOOSE_ANSWER)) == (2, 2)
 
     columns = {"sheet0-column_2": "", "sheet0-column_3": "price", "sheet0-unit": "case"}
     publish(preview, currency="EUR", tax="excluded", **columns)
@@ -134,7 +135,7 @@ def test_a_sheet_that_repeats_another_needs_a_decision(operator):
     head = ["Wine", "Price incl. VAT (EUR)"]
     data = workbook([head, ["Marten Rioja 2018", 14]], [head, ["Marten Rioja 2018", 9]])
     preview = upload(operator, data, name="list.xlsx")
-    assert labels.CHOOSE_ANSWER in press(preview, "Show offers").text
+    assert CHOOSE_ANSWER in press(preview, "Show offers").text
     publish(preview, **{"sheet1-verdict": "no"})
     assert offers() == ["14.00 EUR included"]
 

@@ -18,7 +18,6 @@ from pricing.tables.headers import read_name
 from pricing.tables.kinds import SIZE, is_amount
 
 MAX_WORDS = 12  # a column with more different texts has notes
-COMMON_ML = (375, BOTTLE_ML, 1_500)
 KINDS_OF_WINE = (WordKind.COLOUR, WordKind.STYLE, WordKind.PLACE, WordKind.WINE, *GRAPES)
 
 
@@ -39,12 +38,6 @@ def find_size_words(column: Column, cells: Sequence[str], layout: Layout) -> lis
     if has_other_size or has_word_among_bottles:
         return sorted(words, key=lambda word: volumes[word] is None)
     return []
-
-
-def are_mostly_sizes(cells: Sequence[str]) -> bool:
-    """Returns whether most cells name a common size. “Balthazar” or “Impérial” may be the name of a range."""
-    sizes = {word for word in set(cells) if _read_volume(word) in COMMON_ML}
-    return sum(cell in sizes for cell in cells) > len(cells) / 2
 
 
 def doubt_sizes(column: Column, sheet: ScannedSheet) -> Callable[[str], bool]:

@@ -26,7 +26,6 @@ class ColumnReport:
     examples: list[str]
     is_clear: bool = True  # we have no question about it, and it is read as we would in a first file
     has_amounts: bool = False  # it is unused, but its cells could be prices
-    proposal: str = ""  # the ColumnKind that a question proposes instead of `used_as`
     question: str = ""  # the first one that its kind answers
 
 
@@ -78,7 +77,6 @@ class SheetReport:
         if place is None:
             self.is_in_question = True
             return
-        self.columns[place].proposal = question.proposal or self.columns[place].proposal
         for doubted in (place, *question.rivals):
             column = self.columns[doubted]
             column.is_clear = False

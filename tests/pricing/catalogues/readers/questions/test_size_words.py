@@ -122,16 +122,6 @@ def test_rows_also_wait_under_a_question_that_an_earlier_file_has_left_open(data
     assert read_offers(data, last_sheets=read_sheets(data)) == [*expected, ASKS]
 
 
-@cases(
-    case("mostly sizes", with_columns("Extra: Bottle; Magnum; Magnum"), "size"),
-    case("only large ones", with_columns("Extra: Balthazar; Balthazar; new"), ""),
-    case("very many texts", with_columns(f"Extra: {'Magnum; ' * 14}{notes(13)}"), ""),
-)
-def test_a_question_proposes_the_size_only_for_words_that_mostly_are_common_sizes(data, settings, expected):
-    [sheet] = read(data).sheets
-    assert [sheet.columns[-1].proposal or sheet.columns[-1].used_as] == expected
-
-
 def test_no_row_waits_under_a_column_that_is_still_read_as_the_size():
     data = lines(with_columns("Type: Blle; Blle; Magnum; DBt"))
     last_sheets = read_sheets(data, chosen_columns=choose(type="size"))
