@@ -464,6 +464,16 @@ class AuditEntryAdmin(QueueAdmin):
     def by_name(self, entry: AuditEntry) -> str:
         return selectors.username(entry.by)
 
+    @admin.display(description="subject")
+    def subject(self, entry: AuditEntry) -> str:
+        return selectors.describe_subject(entry)
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> AuditEntry | None:
+        entry: AuditEntry | None = super().get_object(request, object_id, from_field)
+        if entry:
+            entry.selection = self.subject(entry)  # for the page's title; nothing saves an entry
+        return entry
+
     def get_queryset(self, request: HttpRequest) -> QuerySet[AuditEntry]:
         return selectors.add_redrive_counts(super().get_queryset(request)).defer("details")  # may name many tasks
 

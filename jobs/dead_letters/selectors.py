@@ -146,3 +146,12 @@ def usernames(ids: Sequence[str]) -> dict[str, str]:
 
 def username(by: str) -> str:
     return usernames([by])[by]
+
+
+def describe_subject(entry: AuditEntry) -> str:
+    """Returns what an action was about. The log has only a user's id, since it outlives the erasure of the account."""
+    kind, _, user_id = entry.subject.partition(" ")
+    if kind != "user":
+        return entry.subject
+    name = username(user_id)
+    return entry.subject if name == user_id else name

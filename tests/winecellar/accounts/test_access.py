@@ -56,6 +56,22 @@ def test_a_closed_sign_up_creates_no_account_in_any_way(client: Client, settings
     assert "alert-form" in client.get(f"/wines/{wine.pk}").text
 
 
+@pytest.mark.slow
+def test_the_audit_log_names_whose_second_factor_was_reset_while_the_account_exists(client: Client) -> None:
+    user = cast.with_app(cast.person())
+    call_command("reset_second_factor", user.email)
+    client.force_login(cast.with_app(User.objects.create_superuser(ADDRESS, PASSWORD)))
+    pages = ["/admin/jobs/auditentry/", f"/admin/jobs/auditentry/{AuditEntry.objects.get().pk}/change/"]
+    subject = f"user {user.pk}"
+    for page in pages:
+        text = client.get(page).text
+        assert user.email in text and subject not in text
+    user.delete()
+    for page in pages:
+        text = client.get(page).text
+        assert subject in text and user.email not in text
+
+
 def test_the_only_superuser_gets_back_in_after_a_command(client: Client) -> None:
     user = cast.with_app(User.objects.create_superuser(ADDRESS, PASSWORD))
     cast.with_app(cast.person())
