@@ -409,9 +409,6 @@ def _cancel_undeliverable(purchase: Purchase, detail: str, now: datetime, by: st
 class NotShippedError(Exception):
     """The merchant has not confirmed shipping, so the buyer has to be asked whether the order really has arrived."""
 
-    def __init__(self, purchase: Purchase) -> None:
-        self.purchase = purchase
-
 
 def confirm_arrival(*, buyer: Any, purchase_id: int, is_sure: bool, now: datetime) -> Purchase | None:
     """Records that a purchase has arrived. Returns None if that was already recorded, or if it is not paid.
@@ -423,7 +420,7 @@ def confirm_arrival(*, buyer: Any, purchase_id: int, is_sure: bool, now: datetim
         if not purchase.is_bought or purchase.arrived_at is not None:
             return None
         if purchase.is_unshipped and not is_sure:
-            raise NotShippedError(purchase)
+            raise NotShippedError
         purchase.arrived_at = now
         purchase.save(update_fields=["arrived_at"])
         _log(purchase, Entry.Kind.ARRIVED, "", now)

@@ -9,9 +9,9 @@ from django.contrib import messages
 from django.contrib.auth.decorators import login_required
 from django.db import transaction
 from django.http import Http404, HttpRequest, HttpResponse
-from django.shortcuts import redirect, render
+from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
-from django.views.decorators.http import require_POST
+from django.views.decorators.http import require_http_methods, require_POST
 
 from pricing.constants import LARGEST_PRICE
 from winecellar.cellars.bottles import labels
@@ -24,10 +24,12 @@ from winecellar.templatetags.cellar import bottle_count
 
 
 @login_required
-@require_POST
+@require_http_methods(["GET", "HEAD", "POST"])
 def purchase_arrived(request: HttpRequest, pk: int) -> HttpResponse:
     """Adds the bottles to the cellar, once. Asks first if the order is not shipped."""
     assert request.user.pk is not None, "behind login_required"
+    if request.method != "POST":
+        return _ask_if_arrived(request, pk)
     now = timezone.now()
     try:
         with transaction.atomic():
@@ -40,8 +42,8 @@ def purchase_arrived(request: HttpRequest, pk: int) -> HttpResponse:
             join_purchase(cellar=cellar, bottle_id=bottle.pk, details=details, now=now)
     except Purchase.DoesNotExist as error:
         raise Http404("No such purchase of this person") from error
-    except NotShippedError as error:
-        return render(request, "purchases/arrived.html", {"purchase": error.purchase})
+    except NotShippedError:
+        return redirect("purchase-arrived", pk=pk)  # so that Back and a reload can show the question
     except CellarRefusedError as error:
         messages.error(request, str(error))
         return redirect("purchase", pk=pk)
@@ -49,6 +51,13 @@ def purchase_arrived(request: HttpRequest, pk: int) -> HttpResponse:
     if purchase.can_undo_arrival:
         return redirect("purchase", pk=pk)
     return redirect("my-wine", "bottle", bottle.pk)
+
+
+def _ask_if_arrived(request: HttpRequest, pk: int) -> HttpResponse:
+    purchase = get_object_or_404(Purchase, pk=pk, buyer=request.user.pk)
+    if not (purchase.is_bought and purchase.is_unshipped):
+        return redirect("purchase", pk=pk)
+    return render(request, "purchases/arrived.html", {"purchase": purchase})
 
 
 @login_required

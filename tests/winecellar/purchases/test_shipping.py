@@ -257,10 +257,13 @@ def test_the_merchant_removes_a_wrong_tracking_number(provider: PaymentServer) -
 def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: PaymentServer, has_note: bool) -> None:
     purchase = paid(provider)
     alice, page = make_browser(person()), f"/purchases/{purchase.pk}"
-    question = open_form(alice, "/cellar", "It arrived").send(alice)
+    question = open_form(alice, "/cellar", "It arrived").send(alice, follow=True)
+    assert question.redirect_chain == [(f"{page}/arrived", 302)], "Back and a reload send no form"
+    assert signed_in(person("bob")).get(f"{page}/arrived").status_code == 404
     assert "Merchant X hasn’t told us that it has shipped this order." in read(question).words
     assert (Purchase.objects.get().arrived_at, Bottle.objects.count()) == (None, 0)
     assert find_form(question, "Yes, I have the bottles").send(alice).url == page
+    assert alice.get(f"{page}/arrived").url == page, "Back does not ask again"
     assert Bottle.objects.update(note="Lovely" if has_note else "") == 1
     open_form(alice, page, "Undo").send(alice)
     assert (Purchase.objects.get().is_unshipped, Bottle.objects.count()) == (True, int(has_note))
