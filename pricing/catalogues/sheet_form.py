@@ -99,7 +99,7 @@ class SheetForm(ColumnChoiceForm):
 
     def is_imported(self) -> bool:
         if "verdict" in self.fields:
-            return self["verdict"].value() != "no"
+            return bool(self["verdict"].value() != "no")
         return "is_read" not in self.fields or bool(self["is_read"].value())
 
     def questions(self) -> list[str]:
