@@ -6,6 +6,7 @@ from tests.helpers.cast import person
 from tests.helpers.cellars.cast import bottle, cellar
 from tests.helpers.cellars.household.cast import accept, browser, get, link, member, opens, post
 from tests.helpers.cellars.my_wines.cast import note
+from tests.helpers.pages.forms import read_forms_and_links
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.models import Import, Membership
 
@@ -18,6 +19,12 @@ def joins(brings="yes"):
 
 def texts(owner="alice"):
     return sorted(cellar(owner).entries.values_list("note", flat=True))
+
+
+def test_a_cellar_stays_private_unless_its_owner_chooses_to_share_it():
+    note("Thin", by="bob")
+    [form] = [each for each in read_forms_and_links(browser("bob").get(link()))[0] if "brings" in each.values]
+    assert form.values["brings"] == ["no"]
 
 
 @pytest.mark.expensive
