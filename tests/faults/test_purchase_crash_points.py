@@ -190,7 +190,7 @@ def test_a_paid_purchase_that_is_canceled_dies_at_every_point(provider: PaymentS
 
     def cancel() -> None:
         with suppress(PurchaseRefusedError):  # it is canceled already
-            cancel_and_accept(purchase)
+            cancel_and_accept(Purchase.objects.get(pk=purchase.pk))  # a cached buyer would save later runs a point
 
     def cancel_and_work() -> None:
         cancel()

@@ -61,8 +61,9 @@ def test_the_audit_log_names_whose_second_factor_was_reset_while_the_account_exi
     user = cast.with_app(cast.person())
     call_command("reset_second_factor", user.email)
     client.force_login(cast.with_app(User.objects.create_superuser(ADDRESS, PASSWORD)))
-    pages = ["/admin/jobs/auditentry/", f"/admin/jobs/auditentry/{AuditEntry.objects.get().pk}/change/"]
     subject = f"user {user.pk}"
+    entry = AuditEntry.objects.filter(selection=subject).latest("pk")  # the log outlasts other tests
+    pages = [f"/admin/jobs/auditentry/?id={entry.pk}", f"/admin/jobs/auditentry/{entry.pk}/change/"]
     for page in pages:
         text = client.get(page).text
         assert user.email in text and subject not in text
