@@ -46,6 +46,7 @@ def test_the_code_as_it_is_keeps_the_promise(scenario: Callable[[], None]) -> No
 
 
 @pytest.mark.slow
+@pytest.mark.cases(10)
 @pytest.mark.parametrize("mutation", MUTATIONS, ids=lambda mutation: mutation.name.replace(" ", "_"))
 def test_the_code_with_a_bug_planted_breaks_the_promise(mutation: Mutation, monkeypatch: pytest.MonkeyPatch) -> None:
     mutation.plant(monkeypatch)

@@ -475,6 +475,7 @@ def run_shop(site, set_up, seed):
 
 
 @pytest.mark.slow
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("set_up", SET_UPS_IN_CI)
 def test_emails_and_offers_are_true_of_a_shop_that_changes_at_random(site, set_up):
     assert run_shop(site, set_up, seed=1) > 0
