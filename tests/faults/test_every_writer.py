@@ -139,6 +139,7 @@ def sweep_writer(subject: Subject) -> None:
 
 @pytest.mark.slow
 @pytest.mark.sampled
+@pytest.mark.cases(25)
 @pytest.mark.parametrize("name", list(SUBJECTS))
 def test_a_writer_that_dies_or_hears_nothing_at_any_point_is_done_once_when_it_is_taken_up_again(name: str) -> None:
     sweep_writer(SUBJECTS[name])
