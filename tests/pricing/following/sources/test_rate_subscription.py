@@ -92,6 +92,20 @@ def test_the_preview_of_a_shop_in_another_currency_offers_the_rates(client, bank
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("currency", "subscribes"), [("EUR", False), ("USD", True)], ids=["declined", "not asked"])
+def test_rates_that_were_declined_in_a_preview_stay_declined(client, settings, bank, open_shop, currency, subscribes):
+    settings.FEED_RATE_MAX_AGE = timedelta(days=-1)
+    staff(client, "add_pricesource", "change_pricesource")
+    url = client.post("/shops/add", {"address": open_shop(currency=currency).address}).url
+    drain(SUBSCRIPTIONS)
+    client.post(url, {"act": "follow", "name": "The Corner", "currency": currency})
+    drain(SUBSCRIPTIONS)
+    cast.alert(currency="GBP")
+    run_job("needed-rates")
+    assert rates.subscriptions().exists() == subscribes
+
+
+@pytest.mark.slow
 def test_a_failed_download_is_shown(client, bank, settings):
     settings.EXCHANGE_RATES_URL = bank.shows("/moved", b"<!DOCTYPE html><html></html>")
     staff(client, "change_pricesource")
