@@ -19,7 +19,8 @@ _OTHER_SIZE = re.compile(
 )
 # “Also available as a magnum”, “Tasted from magnum”
 _OF_OTHER_BOTTLES = re.compile(
-    r"\b(?:also|too|auch|aussi|egalement|anche|tambien|tasted|verkostet|deguste|degustato|catado)\b"
+    r"\b(?:also|too|auch|aussi|egalement|anche|tambien|tambem|ook|aven|ocksa|ogsa"
+    r"|tasted|verkostet|deguste|degustato|catado)\b"
 )
 _END_OF_SENTENCE = re.compile(r"[.!?;](?:\s|$)")
 

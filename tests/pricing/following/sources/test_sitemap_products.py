@@ -114,6 +114,10 @@ def test_so_does_one_in_the_description_of_the_markup():
     "page",
     [
         described("Also available as a magnum."),
+        described("Ook verkrijgbaar in magnum."),
+        described("Finns även som magnum. Finns också i 1,5 l."),
+        described("Fås også som magnum."),
+        described("Também disponível em magnum."),
         described("Tasted from magnum: 95 points."),
         described("9,000 bottles and 300 magnums were made."),
         described("Bottled as 75cl and 150cl."),
@@ -123,7 +127,7 @@ def test_so_does_one_in_the_description_of_the_markup():
         described("Best from a magnum.", name=f"{WINE} 75cl"),
         described("A fine magnum.", name=f"{WINE} Magnum"),
     ],
-    ids=range(9),
+    ids=range(13),
 )
 def test_other_words_about_sizes_hold_nothing_back(page):
     assert list(on_offer(page).values()) == ["45.00"]
