@@ -367,7 +367,18 @@ def test_a_set_is_no_bottle_whatever_the_shop_calls_it(title, size):
     assert read_listing(title, size=size).unclear == "size: This may be a set of several wines."
 
 
-@pytest.mark.parametrize("title", ["Hollin Wines Syrah 2012", "Bin 2 Hollin Wines", "Syrah 2012 Hollin Wines"])
+@pytest.mark.parametrize(
+    "title",
+    [
+        "Hollin Wines Syrah 2012",
+        "Bin 2 Hollin Wines",
+        "Syrah 2012 Hollin Wines",
+        "Cuvée N°7 Aubert Vins",
+        "No. 5 Hollin Wines",
+        "Solenne 7 Les Vins de Ferrand",
+        "Pinto 10 Anos Vinhos do Porto",
+    ],
+)
 def test_a_producer_named_wines_is_no_set(title):
     assert read_listing(title).unclear == ""
 
