@@ -46,6 +46,13 @@ def test_a_row_that_has_changed_on_both_sides_is_offered_unselected_and_the_mess
     assert "We left out 1 change that you didn’t select." in post(alice, f"{path}/apply")
 
 
+@pytest.mark.parametrize(("in_file", "in_both"), [("9", "9"), ("12", "11")])
+def test_only_the_files_bottles_count_as_already_in_the_cellar(alice, in_file, in_both):
+    bottle(quantity=11)
+    page = get(alice, preview(alice, [export(alice)[0] | {"Quantity": in_file}]))
+    assert "Already in your cellar" in page and f"we delete no notes. {in_both} " in page
+
+
 def test_an_export_without_checksums_is_doubted_as_before(alice):
     opens(alice, bottle(quantity=12), "Firm")
     line, entry = export(alice)
