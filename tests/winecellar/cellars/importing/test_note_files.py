@@ -293,8 +293,22 @@ def test_notes_that_were_imported_without_their_likes_get_them_from_the_same_fil
     assert "Import changes" in pages.get(alice, preview)
     pages.accept(alice, preview)
     assert verdicts() == VERDICTS
+    assert "The likes, dislikes and flaws that it added to your existing notes stay." in pages.get(alice, preview)
     undo(Import.objects.latest("pk"))
     assert Consumption.objects.count() == 4
+
+
+@pytest.mark.slow
+def test_the_undo_says_that_additions_from_a_file_of_drunk_bottles_stay(db) -> None:
+    alice = pages.browser("alice")
+    warning = "The ratings and text that it added to your existing entries for drunk bottles stay."
+    first = pages.accept(alice, pages.upload(alice, "Wine,Vintage,Consumed,Note\nBarolo,2018,2024-03-01,Firm\n"))
+    assert warning not in pages.get(alice, first)
+
+    second = pages.accept(alice, pages.upload(alice, "Wine,Vintage,Consumed,Note\nBarolo,2018,2024-03-01,Long\n"))
+    assert warning in pages.get(alice, second)
+    pages.post(alice, f"{second}/undo")
+    assert "Long" in Consumption.objects.get().note
 
 
 def test_an_unreadable_like_is_named_and_its_note_is_kept() -> None:

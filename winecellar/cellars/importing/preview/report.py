@@ -83,6 +83,7 @@ def make_report(plan: Plan, differences: Sequence[Difference], entries: Sequence
         "fewer": _count(differences, DifferenceKind.FEWER),
         "taken_out": _count(differences, DifferenceKind.CONSUMED),
         "history": consumed + len(changes.noted) + sum(len(lot.entries) for lot in changes.new),
+        "noted": len(changes.noted),
         "matched": sum(lot.quantity for lot in in_cellar if plan.find_match(lot.details)),
         "without_price": sum(lot.quantity for lot in in_cellar if not lot.details.paid),
         "with_value": sum(lot.quantity for lot in in_cellar if lot.details.imported_value),
