@@ -38,6 +38,12 @@ def operator(client):
     return sign_in(client)
 
 
+def test_the_preview_promises_no_offer_for_each_price_since_it_has_not_matched_the_wines(operator):
+    text = " ".join(upload(operator, CLEAR).text.split())
+    assert "prices to publish" not in text
+    assert "A price gets an offer only if we can tell which wine it is for." in text
+
+
 def test_a_clear_list_needs_no_answer_and_is_online_only_after_the_operator_agrees(operator):
     preview = upload(operator, CLEAR)
     import_queued()
