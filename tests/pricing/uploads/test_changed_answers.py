@@ -1,5 +1,6 @@
 """An answer can be changed at any time and on any page, and the offers then follow it."""
 
+import re
 from datetime import timedelta
 
 import pytest
@@ -212,6 +213,14 @@ def test_in_the_admin_a_second_answer_from_the_first_page_counts(operator, shop,
     assert "is being imported with them" in operator.post(address, guess | second, follow=True).text
     import_queued()
     assert offers() == [f"{price} USD included"]
+
+
+def test_in_the_admin_the_answer_about_cases_stays_if_a_column_is_still_open(operator, shop):
+    rivals = csv("Hollin Barolo 2019,6,240,300", head="Wine,Pack,Trade price,Shop price")
+    address, columns = open_choice(operator, taken(shop, rivals))
+    page = operator.post(address, columns | CASE | {"sheet0-column_3": "?"})
+    assert pricing_labels.COLUMNS_NOT_SAVED in page.text
+    assert re.search(r'name="sheet0-unit" value="case"[^>]*checked', page.text)
 
 
 def test_in_the_admin_saving_without_an_answer_after_back_claims_nothing_false(operator, shop):
