@@ -37,7 +37,7 @@ HEADINGS = {"cheaper": "Cheaper", "dearer": "Dearer", "new": "New", "gone": "Gon
 UNREADABLE_ROW = "We cannot read the row."
 PRICE_HELD = "The price looks wrong, so it waits for your review."
 NOT_LISTED = "This is not a wine that we list."
-NOT_ON_SALE = "It is sold out, or has no price."
+NOT_ON_SALE = "It is sold out or has no price, or its offer was ended."
 NOT_MATCHED = "We are not sure which wine this is."
 
 

@@ -1,8 +1,10 @@
 """A merchant's page under Shops names what its last list has changed, and the rows without an offer."""
 
 import pytest
+from django.utils import timezone
 
 from pricing.catalogues import changes
+from pricing.freshness import lapses
 from pricing.models import CatalogueFile, Merchant
 from pricing.uploads import labels
 from tests.helpers.catalogues.importing import csv, received, taken
@@ -58,6 +60,12 @@ def test_the_page_names_each_change_and_each_row_without_an_offer(operator):
     reasons = dict(page.context["without_offer"])
     assert "size" in reasons.pop("Rosso del Colle 2019 MAG")
     assert reasons == {"Dorbe Cornas 2019": labels.PRICE_HELD, "Essai Morgon 2021": labels.NOT_ON_SALE}
+
+
+def test_rows_whose_offers_an_operator_has_ended_are_not_just_called_sold_out(operator, shop):
+    publish(upload(operator, csv(*STAYING, head=HEAD)))
+    lapses.end_all_offers(merchant=shop, now=timezone.now())
+    assert operator.get("/shops/merchants/mch_1").text.count("or its offer was ended.") == len(STAYING)
 
 
 def test_a_row_that_has_become_unclear_is_not_called_sold_out(operator, shop):
