@@ -67,7 +67,7 @@ check() {
   echo "answers over HTTPS"
   in_image "${health[@]}"
   echo "is healthy"
-  [ "$(in_image id -u)" = 10001 ]
+  in_image sh -c '[ "$(id -u)" = 10001 ] || { id; exit 1; }'
   echo "runs without root"
   writable=$(in_image find / -xdev -writable -not -type l -not -path '/tmp*' -not -path '/var/tmp*' \
     -not -path '/run/lock*' -not -path '/var/lib/winecellar*' -not -path '/run/postgresql*' -not -path '/proc/*' -not -path '/dev/*' 2>/dev/null || true)
