@@ -238,6 +238,11 @@ def bottle_of(wine) -> ShopWine:
     return ShopWine(int(wine.name.rpartition(" ")[2]), wine.size_ml, wine.vintage)
 
 
+def watch_stock(wine) -> None:
+    """Gives Carol an alert for the wine's return. As on the site, it notes whether the wine is in stock now."""
+    create_alert(user=cast.person("carol"), wine=wine, alert_request=AlertRequest(kind="back"), now=timezone.now())
+
+
 def watch_vintages(wine) -> None:
     """Gives Bob an alert that each vintage of the wine meets."""
     wanted = AlertRequest(target=Decimal(200), currency="USD", any_vintage=True)

@@ -18,7 +18,7 @@ from pricing.following.sources import services
 from pricing.models import AnyOffer, Arrival, CatalogueSettings, Listing, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import Variant, simple, with_sizes
-from tests.helpers.model_shops.shop import bottle_of, watch_vintages
+from tests.helpers.model_shops.shop import bottle_of, watch_stock, watch_vintages
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import OWN_PRICES, Viewer, WooCommerceShop
 from tests.helpers.pictures.shop import Answer
@@ -404,7 +404,7 @@ def open_shop(site, set_up, seed):
     CatalogueSettings.objects.update_or_create(merchant=shop.merchant, defaults={"smallest_share": 1})
     for wine in Wine.objects.all():
         cast.alert(shop.offers()[bottle_of(wine)] - 1, wine=wine)
-        cast.alert(None, kind="back", owner="carol", wine=wine)
+        watch_stock(wine)
         if wine.size_ml == 750:
             watch_vintages(wine)
     shop.settle()
