@@ -30,6 +30,7 @@ def store_with_one_memory(prices):
     Alert.objects.update(similar_wine_ids=[bottle(SIMILAR).pk])
 
 
+@pytest.mark.cases(3)
 @pytest.mark.parametrize(
     ("before", "name", "price", "is_news"),
     [

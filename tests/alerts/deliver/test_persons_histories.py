@@ -191,6 +191,7 @@ def history(_no_cooldown, settings, provider, monkeypatch):
     return PersonsHistory(PersonsSite(SiteClock(monkeypatch), provider, monkeypatch))
 
 
+@pytest.mark.cases(12)
 @pytest.mark.parametrize("corner", KNOWN_CORNERS)
 def test_a_person_hears_each_news_once_in_known_corners(history, corner):
     history.live([*KNOWN_CORNERS[corner], ("wait", 2 * DAY)])
@@ -209,6 +210,7 @@ def test_a_return_comes_once_on_each_way_if_only_one_has_told_the_drop_before(
 
 
 @pytest.mark.sampled
+@pytest.mark.cases(6)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + HISTORY_COUNT))
 def test_no_message_is_false_missed_or_repeated(history, seed):
     history.live(draw_history(seed))
@@ -240,6 +242,7 @@ def list_emailed_vintages(history, *, days):
     return [sorted(line.vintage for line in each.lines) for each in messages if each.way == EMAIL and each.lines]
 
 
+@pytest.mark.cases(3)
 @pytest.mark.parametrize("target", [5_000, None])
 @pytest.mark.parametrize(
     ("frequency", "ways", "days"), [(IMMEDIATE, (), 0), (IMMEDIATE, (PUSH,), 0), (DAILY, (PUSH,), 3), (WEEKLY, (), 13)]
@@ -262,6 +265,7 @@ def test_counted_wines_are_not_reported_again_if_their_email_keeps_a_named_one(h
     assert [len(vintages) for vintages in list_emailed_vintages(history, days=days)] == [1]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(("turn_off", "turn_on"), [("pause", "resume"), ("delete", "restore")])
 def test_counted_wines_outlast_a_break_that_has_stopped_their_email(history, turn_off, turn_on):
     reduce_twelve_wines(history, IMMEDIATE)

@@ -108,6 +108,7 @@ def list_weekly_lines():
 STAGES = [let_report_wait, draft_half, let_email_wait]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("target", [50, None])
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_changed_search_reports_its_new_wines_and_none_of_the_cheaper_old_ones(stage, target):
@@ -122,6 +123,7 @@ def test_a_changed_search_reports_its_new_wines_and_none_of_the_cheaper_old_ones
     assert summarize(emails()) == [(["Malbec"], 12)]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_new_name_changes_nothing(stage):
     wines = list_wines(chablis=14, malbec=12)
@@ -134,6 +136,7 @@ def test_a_new_name_changes_nothing(stage):
     assert summarize(emails()) == [(["Chablis"], 26)]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("how", ["edited", "deleted"])
 def test_the_email_of_a_persons_other_searches_counts_only_their_wines_and_each_once(stage, how):
@@ -210,6 +213,7 @@ def list_vintages(count):
     return vintages
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("coverage", ["any_vintage", "similar_wine_ids"])
 def test_an_alert_that_loses_its_other_wines_reports_only_its_own(stage, coverage):
@@ -226,6 +230,7 @@ def test_an_alert_that_loses_its_other_wines_reports_only_its_own(stage, coverag
     assert email.subject.startswith("Barolo 2021 is £40.00 at")
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_ticked_wine_that_a_long_report_has_left_out_is_named_once_the_others_are_unticked(stage):
     *dropped, kept, own = list_vintages(22)
@@ -263,6 +268,7 @@ def test_unticking_a_wine_whose_email_waits_sends_nothing_and_keeps_the_others_i
     assert list_weekly_lines() == ["Barolo 2001", "Barolo 2002"]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("has_long_search", [False, True])
 @pytest.mark.parametrize("is_search", [False, True])
 def test_a_waiting_drop_without_a_price_survives_a_small_second_step_and_an_edit(is_search, has_long_search):
@@ -316,6 +322,7 @@ def fail_to_send():
     email_handler.on_failure(command)
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("has_other_search", [False, True])
 def test_wines_that_a_report_has_left_out_are_named_although_one_of_its_prices_has_risen(has_other_search):
     *dropped, kept, own = list_vintages(14)
@@ -381,6 +388,7 @@ KINDS = {
 }
 
 
+@pytest.mark.cases(6)
 @pytest.mark.parametrize("stage", [let_report_wait, let_email_wait])
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize(("target", "expected"), [(45, 1), (30, 0)])
@@ -417,6 +425,7 @@ def test_unticking_the_last_wine_sends_a_waiting_push_and_does_not_repeat_its_em
     assert [title[:21] for title, _ in pushes] == ["Barolo 2001 is £40.00"]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_push_names_and_counts_only_the_wines_of_the_alerts_as_they_are_now(stage, pushes):
     wines = list_wines(barolo=13, chablis=14, malbec=12)

@@ -74,6 +74,7 @@ def test_a_long_report_counts_each_wine_once_and_puts_the_narrowest_alert_first(
     assert not ReportDraft.objects.exists()
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("statistics", [analyze, believe_empty])
 def test_a_transaction_reads_only_a_part_of_what_a_search_has_found(statistics):
     def count_rows(name, count):

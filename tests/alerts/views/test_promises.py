@@ -177,6 +177,7 @@ def emailed():
     return [email.body.replace("\u00a0", " ") for email in emails]
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("kind", ["price", "any drop", "search"])
 def test_a_converted_alert_repeats_no_price_and_measures_the_next_drop_from_it(alice, kind):
     watch(kind)
@@ -190,6 +191,7 @@ def test_a_converted_alert_repeats_no_price_and_measures_the_next_drop_from_it(a
     assert [f"€{euros(140)}" in body for body in emailed()] == [True]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("kind", ["price", "any drop", "search"])
 @pytest.mark.parametrize("frequency", ["immediate", "daily"])
 def test_news_that_waits_comes_once_in_the_new_currency(alice, kind, frequency):

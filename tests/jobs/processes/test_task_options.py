@@ -55,6 +55,7 @@ def test_urgent_atomic_tasks_overtake_a_backlog(start: Start, file: str, process
     assert "5" not in notes(file, 1003)[500:], "other consumers take lower tasks meanwhile, but not most of them"
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("kind", ["tasks", "atomic-tasks"])
 def test_a_unique_task_sees_the_write_of_each_transaction_that_has_enqueued_it(
     start: Start, processes: Processes, kind: str

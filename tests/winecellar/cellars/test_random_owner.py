@@ -180,6 +180,7 @@ STEPS = (
 @pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.usefixtures("alice")
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("seed", range(soak.SEED, soak.SEED + soak.number(2, 12)))
 def test_the_cellar_is_what_its_owner_meant_after_each_step(seed):
     owner = Owner(seed)

@@ -72,6 +72,7 @@ def ask_for_both(*, price):
     return alerts
 
 
+@pytest.mark.cases(4)
 @pytest.mark.parametrize("is_written", [False, True])
 @pytest.mark.parametrize("how", TURN_OFF)
 def test_a_summary_leaves_out_an_alert_that_is_off_and_tells_its_news_once_it_is_on(alice, how, is_written):
@@ -152,6 +153,7 @@ def test_a_summary_has_a_new_low_that_went_up_and_down_before_it(alice):
     assert read_summaries() == [["Barolo"]]
 
 
+@pytest.mark.cases(2)
 @pytest.mark.parametrize("is_written", [False, True])
 @pytest.mark.parametrize(
     "turn_off", [TURN_OFF["snoozed"], TURN_OFF["deleted"], expire], ids=["snoozed", "deleted", "expired"]
@@ -167,6 +169,7 @@ def test_a_weekly_summary_has_no_near_target_of_an_alert_that_is_off(turn_off, i
     assert [line["name"] for line in Digest.objects.get().facts["close"]] == ["Chablis 2019"]
 
 
+@pytest.mark.cases(3)
 @pytest.mark.parametrize("room", [1, 4])
 @pytest.mark.parametrize("is_written", [False, True])
 @pytest.mark.parametrize("how", ["paused", "deleted"])

@@ -56,6 +56,7 @@ def summarize(frequency):
     return summary
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize("frequency", ["daily", "weekly"])
 def test_it_names_each_alerts_wines_in_turn_and_links_to_the_rest(frequency, checked):
     subscriber(frequency)

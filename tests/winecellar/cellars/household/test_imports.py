@@ -140,6 +140,7 @@ def test_a_file_adds_no_words_to_the_note_of_another_member(alice: Client, his: 
     assert sorted(Consumption.objects.values_list("note", "author__name")) == notes
 
 
+@pytest.mark.cases(1)
 @pytest.mark.parametrize(
     ("cell", "changed", "rewritten"),
     [(",Firm,", ",Soft,", ("Soft", 93, "Ali")), (",93,", ",70,", ("Firm", 70, "Ali"))],
