@@ -24,7 +24,7 @@ from pricing.catalogues.readers.cells.availability import is_sold_out, is_unavai
 from pricing.catalogues.readers.cells.prices import is_amount
 from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.open_catalogue import open_catalogue
-from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.options import FileSettings, Format
 from pricing.catalogues.readers.report.sheets import SheetReport
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter
@@ -116,6 +116,11 @@ def _has_open_end(merchant_id: str) -> bool:
     done = imported_files(merchant_id).filter(broken=False)
     last = done.values_list("open_end", flat=True).first()
     return bool(last) or not done.exists()
+
+
+def asks_about_cases(file: CatalogueFile) -> bool:
+    """Returns whether it is a merchant's own table, whose rows with a case wait until we know what a price is for."""
+    return file.has_format(Format.DELIMITED) and not _is_from_pages(file)
 
 
 def _is_from_pages(file: CatalogueFile) -> bool:

@@ -11,7 +11,7 @@ from django.template.defaultfilters import pluralize
 
 from pricing import labels
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_source import CatalogueReader
+from pricing.catalogues.row_source import CatalogueReader, asks_about_cases
 from pricing.listings.identifying import identify
 from pricing.models import CatalogueFile
 from pricing.money.amounts import format_money
@@ -33,7 +33,8 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
     try:
         rows = [row for batch in reader.batches(ROWS_AT_ONCE) for n, row in batch if n is not None]
     finally:
-        CatalogueFile.objects.filter(pk=file.pk).update(sheets=reader.sheets())
+        file.sheets = reader.sheets()
+        CatalogueFile.objects.filter(pk=file.pk).update(sheets=file.sheets)
     interpreter = reader.finish()
     read = [interpreter.read(row, file.as_of) for row in rows]
     prices = [each for each in read if not isinstance(each, RejectedRow)]
@@ -80,11 +81,9 @@ def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _Prev
     found: dict[str, _PreviewProduct] = {}
     source_ids = {each.source_id for each in prices}
     identifier = identify.Identifier(file.merchant, now=file.as_of, in_file=source_ids.intersection)
+    is_asked = asks_about_cases(file)
     for start in range(0, len(prices), ROWS_AT_ONCE):
-        items = [
-            identify.Item(each.source_id, each.listed, each.price, each.currency)
-            for each in prices[start : start + ROWS_AT_ONCE]
-        ]
+        items = [identify.item_of_price(each, is_asked=is_asked) for each in prices[start : start + ROWS_AT_ONCE]]
         for item, result in zip(items, identifier.identify(items), strict=True):
             if wine := result.wine:
                 is_known = wine not in identifier.changes.new_wines

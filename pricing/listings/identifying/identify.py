@@ -22,19 +22,18 @@ from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.same_rows import Alias, AliasSource, ListedRow, RowName
 from pricing.listings.identifying.shop_listings import FindInFile, ShopListings, assume_all_listed
 from pricing.listings.identifying.wines import follow_merges
-from pricing.models import Listing, Merchant, PriceSource, Wine
+from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching, rewording
 from pricing.names.bottle_sizes import KNOWN_ML, Packing, counts_only_original_case
 from pricing.names.details import NON_VINTAGE
 from pricing.names.families import Family, NewFamilies, find_family
-from pricing.names.listed import ListingDetails, MatchedBy
+from pricing.names.listed import ListedPrice, ListingDetails, MatchedBy
 from pricing.names.matching import Description, KnownWine, SoughtWine
 from pricing.names.new_wines import WineProfile
 from pricing.names.products import is_mixed_case, is_wine, names_one_wine
 from pricing.names.vocabulary import COLOURS
 
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
-SHOP_KINDS = (PriceSource.Kind.SHOPIFY, PriceSource.Kind.WOOCOMMERCE, PriceSource.Kind.SITEMAP)
 FindEarlier = Callable[[SoughtWine, Collection[KnownWine]], KnownWine | None]
 
 
@@ -52,6 +51,7 @@ class Item(NamedTuple):
     wine_id: str = ""
     matched_by: str = ""
     row_name: RowName | None = None
+    is_case_stated: bool = False  # a field or a person has said that the price is for the whole case, if it is one
 
 
 @dataclass(frozen=True, slots=True)
@@ -352,7 +352,7 @@ class Identifier:
             for candidate in [finding.wine] if finding.wine else finding.doubtful:
                 if doubt := matching.doubt_price(product, listed.terms, candidate):
                     return Identified(unmatched=doubt)
-        if is_case and self._may_be_bottle_from_case(listed, product, finding.wine):
+        if is_case and _may_be_bottle_from_case(item, product, finding.wine):
             return Identified(unmatched=labels.CASE_PRICE_UNCHECKED)
         wine = finding.wine
         if wine is None:
@@ -363,14 +363,6 @@ class Identifier:
             wine = self.add_wine(product, finding, family)
         self.note(wine, product)
         return Identified(wine, finding.by.value)
-
-    def _may_be_bottle_from_case(self, listed: ListingDetails, product: SoughtWine, wine: KnownWine | None) -> bool:
-        """Returns whether nothing tells what a shop's price under “OWC 6” is for. A merchant with a list is asked."""
-        if not counts_only_original_case(listed.title):
-            return False
-        if wine and matching.price_factor(product, wine.prices):
-            return False
-        return PriceSource.objects.filter(merchant=self.merchant.pk, kind__in=SHOP_KINDS).exists()
 
     def _refuse_to_add(
         self, listed: ListingDetails, product: SoughtWine, family: Family | None, *, is_a_wine: bool
@@ -419,6 +411,12 @@ def item_of(listing: Listing) -> Item:
     return Item(listing.source_id, state.listing_details(listing), listing.price, listing.currency)
 
 
+def item_of_price(new: ListedPrice, *, is_asked: bool = False) -> Item:
+    """Describes a product that is not stored yet. `is_asked`: we ask its merchant what the price of a case is for."""
+    is_case_stated = is_asked or new.listed.has_case_field
+    return Item(new.source_id, new.listed, new.price, new.currency, is_case_stated=is_case_stated)
+
+
 def name_new_wine(described: Description, family: Family | None) -> WineProfile:
     return family.facts if family and family.facts else described.facts
 
@@ -462,6 +460,13 @@ def _kept_barcode(item: Item) -> str:
     """Returns the barcode of a changed listing if that and its vintage have stayed, or else ""."""
     new, old = item.listed, item.before and item.before.listed
     return new.gtin if old and (new.gtin, new.vintage) == (old.gtin, old.vintage) else ""
+
+
+def _may_be_bottle_from_case(item: Item, product: SoughtWine, wine: KnownWine | None) -> bool:
+    """Returns whether nothing tells what a price under “OWC 6” is for."""
+    if item.is_case_stated or not counts_only_original_case(item.listed.title):
+        return False
+    return not (wine and matching.price_factor(product, wine.prices))
 
 
 def _is_sought(item: Item) -> bool:

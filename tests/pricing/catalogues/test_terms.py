@@ -9,7 +9,7 @@ from pricing.listings import services
 from pricing.models import AnyOffer, Listing, Merchant, Wine
 from tests.helpers import cast
 from tests.helpers.cast import NOW
-from tests.helpers.catalogues.importing import at
+from tests.helpers.catalogues.importing import at, taken
 from tests.helpers.catalogues.price_lists import run_job, send
 from tests.helpers.pricing.listings import ask, take
 from tests.helpers.pricing.observed import published
@@ -138,6 +138,28 @@ def test_a_case_at_the_price_of_a_bottle_waits_for_a_person():
     assert offers() == {"": 50}
     services.match(listing_id=Listing.objects.get(wine=None).pk, wine_id=Wine.objects.get().pk, by="7", now=NOW)
     assert offers() == {"": 50, "case_6": 8.67}
+
+
+IN_CASE = "Château Lestage 2016 (OWC 6)"
+GOOGLE = "id\ttitle\tprice\tlink\tgoogle_product_category\tmultipack\n1\t{title}\t600 USD\thttps://a.example/1\tWine\t{pack}\n"
+SHOPIFY = "Handle,Title,Option1 Name,Option1 Value,Variant Price\nlestage,{title},Size,{size},600\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [
+        pytest.param(GOOGLE.format(title=IN_CASE, pack=""), {}, id="a feed"),
+        pytest.param(GOOGLE.format(title=IN_CASE, pack=6), {"case_6": 100}, id="a feed with the number of bottles"),
+        pytest.param(SHOPIFY.format(title=IN_CASE, size="75cl"), {}, id="an export"),
+        pytest.param(SHOPIFY.format(title=IN_CASE, size="6 x 75cl"), {"case_6": 100}, id="a variant that is a case"),
+        pytest.param(f"Wine,Case price\n{IN_CASE},600\n", {"case_6": 100}, id="a table that says it"),
+    ],
+)
+def test_a_price_is_not_divided_for_the_sake_of_an_original_case_in_its_title(data, expected):
+    merchant = Merchant.objects.create(pk="mch_a", name="a", currency="USD", default_size_ml=750)
+    file = taken(merchant, data.encode())
+    assert (offers(), file.unmatched) == (expected, 0 if expected else 1)
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from pricing import labels
 from pricing.listings.identifying.identify import Identifier, Item
 from pricing.listings.identifying.known_producers import is_by_known_producer
 from pricing.listings.identifying.known_wines import KnownWines
-from pricing.models import Merchant, PriceSource
+from pricing.models import Merchant
 from pricing.names.keys import MAX_SAME
 from pricing.names.listed import read_listing
 from pricing.names.matching import Description, KnownWine
@@ -86,18 +86,15 @@ def test_a_product_gets_a_wine_only_if_it_surely_is_one(known, title, expected):
 @pytest.mark.slow
 @pytest.mark.usefixtures("db")
 @pytest.mark.parametrize(
-    ("kind", "case", "bottle_price", "expected"),
+    ("case", "bottle_price", "expected"),
     [
-        pytest.param("shopify", "(OWC 6)", None, labels.CASE_PRICE_UNCHECKED, id="nothing to compare"),
-        pytest.param("sitemap", "(OWC 6)", None, labels.CASE_PRICE_UNCHECKED, id="a shop that is read page by page"),
-        pytest.param("shopify", "(OWC 6)", 62, labels.CASE_PRICE_UNCLEAR, id="a bottle costs as much"),
-        pytest.param("shopify", "(OWC 6)", 11, "its wine", id="a bottle costs a sixth"),
-        pytest.param("shopify", "6 x 75cl OWC", None, NEW, id="the title says what is sold"),
-        pytest.param("feed", "(OWC 6)", None, NEW, id="a list, whose merchant we ask"),
+        pytest.param("(OWC 6)", None, labels.CASE_PRICE_UNCHECKED, id="nothing to compare"),
+        pytest.param("(OWC 6)", 62, labels.CASE_PRICE_UNCLEAR, id="a bottle costs as much"),
+        pytest.param("(OWC 6)", 11, "its wine", id="a bottle costs a sixth"),
+        pytest.param("6 x 75cl OWC", None, NEW, id="the title says what is sold"),
     ],
 )
-def test_a_shops_price_under_an_original_case_needs_another_price(kind, case, bottle_price, expected):
-    PriceSource.objects.create(address="https://b.example", kind=kind, merchant=cast.merchant("b", "Shop b"))
+def test_a_price_under_an_original_case_needs_another_price(case, bottle_price, expected):
     known = sell(product("Château Lestage 2018", bottle_price)) if bottle_price else []
     assert identify(product(f"Château Lestage 2018 {case}", 62)) == (known if expected == "its wine" else [expected])
 
