@@ -156,7 +156,8 @@ def _long_time_limits() -> Iterator[None]:
     limits = {
         name: value for name, value in vars(time_limits).items() if name.isupper() and isinstance(value, timedelta)
     }
-    with override_settings(**limits):
+    with override_settings(**limits), pytest.MonkeyPatch.context() as patch:
+        patch.setattr("pricing.uploads.previews.SECONDS_IN_REQUEST", time_limits.WAIT_TIMEOUT)
         yield
 
 
