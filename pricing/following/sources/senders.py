@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import chain
 
 from django.db.models import Exists, OuterRef, QuerySet, Subquery
 
@@ -48,26 +49,27 @@ def select_senders() -> QuerySet[Merchant]:
 
 
 def with_status(merchants: Sequence[Merchant]) -> list[Sender]:
-    """Adds the counts and the files of some merchants: 6 queries."""
+    """Adds the counts and the files of some merchants: 5 queries."""
+    if not merchants:
+        return []
     merchant_ids = [merchant.pk for merchant in merchants]
     wines, held = count_offers(merchant_ids)
-    sent = files.select_sent().filter(late=False)
-    last = _find_newest(sent, merchant_ids)
-    imported = _find_newest(sent.filter(status=Status.DONE), merchant_ids)
-    drafts = _find_newest(CatalogueFile.objects.filter(files.IS_DRAFT), merchant_ids)
+    newest = _find_newest_files(merchant_ids)
     in_doubt = set(missing_rows.awaiting_answer().filter(merchant__in=merchant_ids).values_list("merchant", flat=True))
-    return [
-        Sender(
+    senders = []
+    for merchant in merchants:
+        last, imported, draft = newest[merchant.pk]
+        sender = Sender(
             merchant=merchant,
             wines=wines.get(merchant.pk, 0),
             held_prices=held.get(merchant.pk, 0),
-            last=last.get(merchant.pk),
-            imported=imported.get(merchant.pk),
-            draft=drafts.get(merchant.pk),
+            last=last,
+            imported=imported,
+            draft=draft,
             may_send_parts=merchant.pk in in_doubt,
         )
-        for merchant in merchants
-    ]
+        senders.append(sender)
+    return senders
 
 
 def find_file_to_answer(sender: Sender) -> CatalogueFile | None:
@@ -75,10 +77,15 @@ def find_file_to_answer(sender: Sender) -> CatalogueFile | None:
     return sender.imported if sender.error else sender.last
 
 
-def _find_newest(among: QuerySet[CatalogueFile], merchant_ids: Sequence[str]) -> dict[str, CatalogueFile]:
-    newest = among.filter(merchant=OuterRef("pk")).order_by("-pk").values("pk")[:1]
-    file_ids = Merchant.objects.filter(pk__in=merchant_ids).values(file_id=Subquery(newest))
-    return {file.merchant_id: file for file in CatalogueFile.objects.filter(pk__in=file_ids).defer("changes")}
+def _find_newest_files(merchant_ids: Sequence[str]) -> dict[str, list[CatalogueFile | None]]:
+    """Returns each merchant's last file, last imported file and draft."""
+    sent = files.select_sent().filter(late=False)
+    kinds = (sent, sent.filter(status=Status.DONE), CatalogueFile.objects.filter(files.IS_DRAFT))
+    newest = [Subquery(kind.filter(merchant=OuterRef("pk")).order_by("-pk").values("pk")[:1]) for kind in kinds]
+    rows = Merchant.objects.filter(pk__in=merchant_ids).values_list("pk", *newest)
+    file_ids = {merchant_id: ids for merchant_id, *ids in rows}
+    by_id = CatalogueFile.objects.defer("changes").in_bulk(set(chain(*file_ids.values())) - {None})
+    return {merchant_id: [by_id.get(pk) for pk in ids] for merchant_id, ids in file_ids.items()}
 
 
 def _list_questions(file: CatalogueFile) -> list[str]:
