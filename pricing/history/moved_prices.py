@@ -28,8 +28,11 @@ from pricing.terms import PLAIN
 
 CONSUMER = "price-history"
 # Each batch asks this, and JSON is sent faster than a list.
-WINES_OF_MOVED_EVENTS = """
-SELECT logged_wine_id FROM pricing_movedprice WHERE event_id = ANY(ARRAY(SELECT json_array_elements_text(%s::json)))
+WINES_OF_CORRECTED_EVENTS = """
+SELECT wine_id FROM (
+    SELECT event_id, logged_wine_id AS wine_id FROM pricing_movedprice
+    UNION ALL SELECT event_id, wine_id FROM pricing_removedprice
+) corrected WHERE event_id = ANY(ARRAY(SELECT json_array_elements_text(%s::json)))
 """
 
 
@@ -133,12 +136,13 @@ def following_corrections(handle: Apply) -> Apply:
     """Adds `wine.corrected` to the handler of the history or of the daily prices.
 
     Either subscription can be behind the other, so both move the rows and rebuild the days. The later one sees all.
+    They do the same for an event whose price was moved or removed before it arrived.
     """
 
     def apply(messages: Sequence[Message]) -> None:
         corrected = {message.key for message in messages if message.type == WINE_CORRECTED}
-        moved = fetch_tuples(WINES_OF_MOVED_EVENTS, [dumps([message.event_id for message in messages])])
-        corrected.update(wine_id for (wine_id,) in moved)
+        event_ids = dumps([message.event_id for message in messages])
+        corrected.update(wine_id for (wine_id,) in fetch_tuples(WINES_OF_CORRECTED_EVENTS, [event_ids]))
         if not corrected:
             handle(messages)
             return

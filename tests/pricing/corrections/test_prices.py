@@ -10,11 +10,13 @@ import pytest
 from django.core.management import call_command
 from django.utils import timezone
 
+from jobs import maintenance
 from jobs.dead_letters import services as dead_letters
 from jobs.dead_letters.filters import Selection
 from jobs.errors import PermanentError
 from jobs.models import DeadLetter, LoggedMessage
 from jobs.models.dead_letters import DeadLetterDecision
+from jobs.queue import ledger
 from jobs.testing import run_pending
 from pricing.corrections.errors import CorrectionError
 from pricing.currencies.display_currency import current_reader
@@ -460,3 +462,32 @@ def test_a_merge_moves_a_dead_lettered_price_that_has_left_the_message_log():
     make_dead_letter(event_id="evt_old", key=message.key, body={**message.body, "event_id": "evt_old"})
     merge()
     assert MovedPrice.objects.get(pk="evt_old").wine_id == B
+
+
+def replay_after_the_ledger_has_forgotten(settings):
+    settings.LEDGER_RETENTION = timedelta(0)
+    ledger.purge(timezone.now() + timedelta(days=1), batch=1_000)
+    for name in ("price-history", "analytics-rollup"):
+        assert maintenance.replay(name=name, since=timezone.now() - timedelta(days=1), told="dora")
+    work()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("correct", [merge, lambda: move("x")], ids=["merge", "move"])
+def test_a_replay_adds_only_the_prices_that_the_history_lacks_and_follows_corrections(correct, settings):
+    for days_ago, price in [(20, 140), (15, 90), (12, None), (10, 180)]:
+        sell("x", A, price, days_ago=days_ago)
+    sell("y", B, 210, days_ago=8)
+    sell("y", B, 200, days_ago=5)
+    work()
+    wrong = PriceHistory.objects.get(price_usd=90)
+    removing.remove_prices(wine_id=A, event_ids=[wrong.event_id], now=timezone.now())
+    correct()
+    work()
+    before = everything(), Availability.objects.count()
+    PriceHistory.objects.filter(price_usd=210).delete()
+
+    replay_after_the_ledger_has_forgotten(settings)
+
+    assert (history(A), history(B)) == ([], [140, 180, 210, 200])
+    assert (everything(), Availability.objects.count()) == before

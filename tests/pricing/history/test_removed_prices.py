@@ -69,3 +69,13 @@ def test_unknown_and_current_prices_cannot_be_removed(wrong: str, arguments: lis
     with pytest.raises(CommandError, match=expected):
         run("remove_price", *[named.get(each, each) for each in arguments])
     assert len(prices()) == 3
+
+
+def test_a_removed_price_does_not_reach_the_daily_prices_later() -> None:
+    price("154.00")
+    wrong = price("15.40", minutes=1)
+    price("154.00", minutes=2)
+    run_pending("price-history")
+    run("remove_price", "wn_4417", wrong.event_id)
+    run_pending("analytics-rollup")
+    assert all_days("wn_4417")[0].low == Decimal("154.00")
