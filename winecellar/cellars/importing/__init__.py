@@ -6,7 +6,7 @@
    `entry_changes.py` for the diary of our own export.
 4. `preview/` stores the file with a report, and the owner decides.
 5. `apply/` writes the new bottles and the accepted differences, and notes the values that it replaces.
-6. `undo.py` restores those values.
+6. `undo.py` restores those values, and `undo_notes.py` those of the diary.
 
 `plan.py` takes the first three steps. It runs again for the fifth, since the cellar may have changed by then.
 `export.py` and `own_format.py` write a file that imports without loss. Its `checksums.py` show what was edited.

@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from alerts.deliver.digest.content import DrinkReminder
 from alerts.models import Alert
+from alerts.services import AlertRequest, change_alert, create_alert, pause
 from tests.helpers.cast import NOW, merchant, person, wine
 from tests.helpers.cellars.cast import NIGHT, bottle, cellar, value
 from tests.helpers.cellars.household.cast import DETAILS, browser, get, member, opens, post, upload, version_on
@@ -159,6 +160,26 @@ def test_a_wish_list_gives_alerts_to_the_member_and_only_they_see_the_result(ali
     assert Alert.objects.get().user == person("bob")
     assert "Alerts created" in get(bob, f"/cellar/imports/{import_.pk}")
     assert "Alerts" not in get(alice, f"/cellar/imports/{import_.pk}").partition("wines.csv")[2].partition("Undo")[0]
+    post(alice, f"/cellar/imports/{import_.pk}/undo")
+    assert (Import.objects.get().state, Alert.live.count()) == ("undone", 1)
+
+
+@pytest.mark.slow
+def test_undoing_a_wish_list_deletes_its_alerts_unless_they_were_changed_since(alice: Client) -> None:
+    wine()
+    wanted = AlertRequest(target=Decimal(99))
+    create_alert(user=person(), wine=wine(), alert_request=wanted, now=timezone.now())
+    rows = "".join(f"Château Montrose,2016,${target}\n" for target in (99, 110, 120, 130, 140))
+    import_ = imports(alice, f"Wine,Vintage,Target price\n{rows}Rayas,2010,$500\n", alerts="on")
+    now = timezone.now()
+    change_alert(alert=Alert.objects.get(target=110), alert_request=AlertRequest(target=Decimal(111)), now=now)
+    change_alert(
+        alert=Alert.objects.get(target=120), alert_request=AlertRequest(target=Decimal(120), name="A"), now=now
+    )
+    pause(alert=Alert.objects.get(target=130), now=now)
+    assert "imported bottles, notes and alerts" in get(alice, f"/cellar/imports/{import_.pk}")
+    post(alice, f"/cellar/imports/{import_.pk}/undo")
+    assert sorted(Alert.live.values_list("target", flat=True)) == [99, 111, 120, 130]
 
 
 @pytest.mark.slow

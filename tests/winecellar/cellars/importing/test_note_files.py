@@ -16,7 +16,7 @@ from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.export import describe_note, export_cellar
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.importing.preview.services import preview_file
-from winecellar.cellars.importing.undo import undo_import
+from winecellar.cellars.importing.undo import LaterImportError, undo_import
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.note_fields import NoteDetails
 from winecellar.cellars.notes import services
@@ -205,8 +205,20 @@ def test_undoing_the_bottles_keeps_the_notes_that_joined_them(db: None, notes_fi
     imports = {content: bring(content) for content in (files if notes_first else reversed(files))}
     assert diary() == [(True, 93, "With Anna\nSuperb & long")]
     undo(imports[DRUNK])
-    assert diary() == [(False, 93, "With Anna\nSuperb & long")]
+    assert diary() == [(False, 93, "Superb & long")]
     assert counts(bring(tabs(NOTES, {}))) == (0, 1, 0)
+    assert (undo(imports[files[0]]), diary()) == (0, [])
+
+
+@pytest.mark.slow
+def test_a_note_that_has_joined_later_bottles_waits_for_their_undo_and_keeps_an_edit(db: None) -> None:
+    notes, bottles = bring(tabs(NOTES, {})), bring(DRUNK)
+    with pytest.raises(LaterImportError):
+        undo(notes)
+    Consumption.objects.update(note="Mine")
+    undo(bottles)
+    undo(notes)
+    assert diary() == [(False, 93, "Mine")]
 
 
 @pytest.mark.parametrize(
@@ -293,22 +305,20 @@ def test_notes_that_were_imported_without_their_likes_get_them_from_the_same_fil
     assert "Import changes" in pages.get(alice, preview)
     pages.accept(alice, preview)
     assert verdicts() == VERDICTS
-    assert "The likes, dislikes and flaws that it added to your existing notes stay." in pages.get(alice, preview)
-    undo(Import.objects.latest("pk"))
-    assert Consumption.objects.count() == 4
+    assert undo(Import.objects.latest("pk")) == 0
+    assert verdicts() == ["93/100", "", "", "93/100"]
 
 
 @pytest.mark.slow
-def test_the_undo_says_that_additions_from_a_file_of_drunk_bottles_stay(db) -> None:
-    alice = pages.browser("alice")
-    warning = "The ratings and text that it added to your existing entries for drunk bottles stay."
-    first = pages.accept(alice, pages.upload(alice, "Wine,Vintage,Consumed,Note\nBarolo,2018,2024-03-01,Firm\n"))
-    assert warning not in pages.get(alice, first)
-
-    second = pages.accept(alice, pages.upload(alice, "Wine,Vintage,Consumed,Note\nBarolo,2018,2024-03-01,Long\n"))
-    assert warning in pages.get(alice, second)
-    pages.post(alice, f"{second}/undo")
-    assert "Long" in Consumption.objects.get().note
+def test_undoing_takes_back_what_a_file_of_drunk_bottles_has_added_unless_it_was_changed_since(db: None) -> None:
+    header = "Wine,Vintage,Consumed,Note,Rating\n"
+    first = bring(f"{header}Barolo,2018,2024-03-01,Firm,\nRioja,2018,2024-03-01,Soft,\n".encode())
+    second = bring(f"{header}Barolo,2018,2024-03-01,Long,91\nRioja,2018,2024-03-01,Oaky,88\n".encode())
+    assert diary() == [(True, 91, "Firm\nLong"), (True, 88, "Soft\nOaky")]
+    with pytest.raises(LaterImportError):
+        undo(first)
+    Consumption.objects.filter(rating=88).update(rating=89)
+    assert (undo(second), diary()) == (1, [(True, None, "Firm"), (True, 89, "Soft\nOaky")])
 
 
 def test_an_unreadable_like_is_named_and_its_note_is_kept() -> None:

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from pricing.names.matching import Match
-from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, MAX_NOTE_LENGTH, STORED_DETAILS, BottleDetails
+from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, STORED_DETAILS, BottleDetails
 from winecellar.cellars.bottles.keys import make_keys, new_key, normalize_key
 from winecellar.cellars.importing.compare.differences import Changes, Difference, DifferenceKind
 from winecellar.cellars.importing.compare.pairs import HeldRow, Pair, Whereabouts
@@ -61,9 +61,6 @@ def update_bottles(
         bottle = bottles.get(row.id)
         if bottle and (bottle.changed_at, bottle.quantity) == (row.changed_at, row.quantity):
             replaced.append(_write_row(bottle, parts, [each.entry for each in by_row[row] if each.entry], now))
-    for entry_id, entry in changes.noted.items():
-        note = entry.note[:MAX_NOTE_LENGTH]
-        Consumption.objects.filter(pk=entry_id).update(rating=entry.rating, note=note, author=author_id)
     return replaced
 
 

@@ -1,46 +1,119 @@
-"""Writes the notes of a file, and takes them back when its import is undone."""
+"""Writes the notes of a file, and returns the records from which undo_notes.py takes them back.
+
+A record in `Import.notes` has an entry's `id`, and its `version` after the import. It can also have:
+
+- `before`: the former values of an entry that the diary had. Without them, the import has added the entry.
+- `bottle`, for an edit in our own export, or `row`, for a drunk bottle's new rating or note: the ID of its bottles.
+- `alone`: a note as it was before it joined the bottle's `entry`. If that note was in the diary, `id` is its former ID.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
 from datetime import date, datetime
 from typing import Any
 
+from winecellar.cellars.bottle_fields import MAX_NOTE_LENGTH
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.importing.entry_changes import EntryDifference
 from winecellar.cellars.importing.export import describe_note
 from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_marks
-from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
+from winecellar.cellars.importing.parsed_rows import ConsumptionDetails, UnreadableCellarFileError
+from winecellar.cellars.models import Cellar, Consumption
 from winecellar.cellars.note_fields import NoteDetails, join_texts
 from winecellar.cellars.notes.services import CHUNK, add_notes
 
 MARKS = ("liked", "is_flawed")
+NOTED_FIELDS = ("rating", "note", "author_id")
 JOINED_FIELDS = ("rating", "in_stars", "note", "source_key", *MARKS)
+Record = dict[str, Any]
 
 
-def write_notes(cellar: Cellar, changes: NoteChanges, now: datetime) -> list[dict[str, Any]]:
+def write_diary(
+    cellar: Cellar,
+    *,
+    noted: Mapping[int, ConsumptionDetails],
+    changes: NoteChanges,
+    edits: Iterable[EntryDifference],
+    now: datetime,
+) -> list[Record]:
     """Returns the value of `Import.notes`. Call it after writing the bottles. Raises UnreadableCellarFileError."""
-    _mark_entries(cellar, changes.marked)
-    _join_earlier_notes(cellar, now)
-    written = []
-    joined = list(cellar.entries.filter(pk__in=changes.joining).select_for_update().order_by("pk"))
-    for entry in joined:
-        before = {name: getattr(entry, name) for name in JOINED_FIELDS}
-        _join(entry, changes.joining[entry.pk])
-        written.append({"id": entry.pk, "version": entry.version, "before": before})
-    Consumption.objects.bulk_update(joined, JOINED_FIELDS, batch_size=CHUNK)
+    records = _add_to_drunk_bottles(cellar, noted)
+    records += _mark_entries(cellar, changes.marked)
+    records += _join_earlier_notes(cellar, now)
+    records += _join_new_notes(cellar, changes.joining, now)
+    records += _add_new_notes(cellar, changes.new, now)
+    records += _write_edits(cellar, edits, now)
+    return _combine(records)
+
+
+def _add_to_drunk_bottles(cellar: Cellar, noted: Mapping[int, ConsumptionDetails]) -> list[Record]:
+    records = []
+    entries = _lock_entries(cellar, noted)
+    for entry in entries:
+        before = _read_values(entry, NOTED_FIELDS)
+        entry.rating = noted[entry.pk].rating
+        entry.note = noted[entry.pk].note[:MAX_NOTE_LENGTH]
+        entry.author_id = cellar.author_id
+        records.append({"id": entry.pk, "version": entry.version, "before": before, "row": entry.bottle_id})
+    Consumption.objects.bulk_update(entries, NOTED_FIELDS, batch_size=CHUNK)
+    return records
+
+
+def _mark_entries(cellar: Cellar, notes: Mapping[int, NoteDetails]) -> list[Record]:
+    records = []
+    entries = _lock_entries(cellar, notes)
+    for entry in entries:
+        records.append({"id": entry.pk, "version": entry.version, "before": _read_values(entry, MARKS)})
+        entry.liked, entry.is_flawed = join_marks(entry, notes[entry.pk])
+    Consumption.objects.bulk_update(entries, MARKS, batch_size=CHUNK)
+    return records
+
+
+def _join_earlier_notes(cellar: Cellar, now: datetime) -> list[Record]:
+    """Moves notes of earlier files into the entries of the bottles that were just imported."""
+    own = cellar.entries.filter(author=cellar.author_id).order_by("pk")
+    imported = list(own.filter(created_at=now, bottle__isnull=False).select_related("bottle"))
+    if not imported:
+        return []
+    entries = EntriesByDay(imported)
+    joined = {}
+    records = []
+    for earlier in own.filter(bottle=None).exclude(source_key="").select_for_update():
+        note = describe_note(earlier)
+        if entry := entries.take_with_room(note):
+            _join(entry, note)
+            joined[earlier.pk] = entry
+            alone = _dump_note(note, earlier.created_at)
+            records.append({"id": earlier.pk, "version": entry.version, "entry": entry.pk, "alone": alone})
+    own.filter(pk__in=joined).delete()
+    Consumption.objects.bulk_update(joined.values(), JOINED_FIELDS, batch_size=CHUNK)
+    return records
+
+
+def _join_new_notes(cellar: Cellar, notes: Mapping[int, NoteDetails], now: datetime) -> list[Record]:
+    records = []
+    entries = _lock_entries(cellar, notes)
+    for entry in entries:
+        before = _read_values(entry, JOINED_FIELDS)
+        _join(entry, notes[entry.pk])
+        alone = _dump_note(notes[entry.pk], now)
+        records.append({"id": entry.pk, "version": entry.version, "before": before, "entry": entry.pk, "alone": alone})
+    Consumption.objects.bulk_update(entries, JOINED_FIELDS, batch_size=CHUNK)
+    return records
+
+
+def _add_new_notes(cellar: Cellar, notes: Iterable[NoteDetails], now: datetime) -> list[Record]:
     try:
-        added = add_notes(cellar=cellar, notes=changes.new, now=now)
+        added = add_notes(cellar=cellar, notes=notes, now=now)
     except CellarRefusedError as error:
         raise UnreadableCellarFileError(str(error)) from error
-    return written + [{"id": entry.pk, "version": entry.version} for entry in added]
+    return [{"id": entry.pk, "version": entry.version} for entry in added]
 
 
-def write_entries(cellar: Cellar, accepted: Iterable[EntryDifference], now: datetime) -> list[dict[str, Any]]:
-    """Writes the edits of an exported diary, and returns more for `Import.notes`."""
-    written: dict[int, dict[str, Any]] = {}
+def _write_edits(cellar: Cellar, accepted: Iterable[EntryDifference], now: datetime) -> list[Record]:
+    """Writes the edits of an exported diary."""
+    written: dict[int, Record] = {}
     for each in accepted:
         bottle_id = each.row.id if each.row else None
         if entry := each.stored:
@@ -58,27 +131,16 @@ def write_entries(cellar: Cellar, accepted: Iterable[EntryDifference], now: date
     return list(written.values())
 
 
-def _mark_entries(cellar: Cellar, notes: Mapping[int, NoteDetails]) -> None:
-    entries = list(cellar.entries.filter(pk__in=notes).select_for_update().order_by("pk"))
-    for entry in entries:
-        entry.liked, entry.is_flawed = join_marks(entry, notes[entry.pk])
-    Consumption.objects.bulk_update(entries, MARKS, batch_size=CHUNK)
-
-
-def _join_earlier_notes(cellar: Cellar, now: datetime) -> None:
-    """Moves notes of earlier files into the entries of the bottles that were just imported."""
-    own = cellar.entries.filter(author=cellar.author_id).order_by("pk")
-    imported = list(own.filter(created_at=now, bottle__isnull=False).select_related("bottle"))
-    if not imported:
-        return
-    entries, joined = EntriesByDay(imported), {}
-    for earlier in own.filter(bottle=None).exclude(source_key="").select_for_update():
-        note = describe_note(earlier)
-        if entry := entries.take_with_room(note):
-            _join(entry, note)
-            joined[earlier.pk] = entry
-    own.filter(pk__in=joined).delete()
-    Consumption.objects.bulk_update(joined.values(), JOINED_FIELDS, batch_size=CHUNK)
+def _combine(records: Iterable[Record]) -> list[Record]:
+    """Leaves one record for each entry, with its first values and its last version."""
+    by_id: dict[int, Record] = {}
+    for record in records:
+        first = by_id.get(record["id"], {})
+        combined = first | record
+        if "before" in first:
+            combined["before"] = combined["before"] | first["before"]
+        by_id[record["id"]] = combined
+    return list(by_id.values())
 
 
 def _join(entry: Consumption, note: NoteDetails) -> None:
@@ -88,49 +150,16 @@ def _join(entry: Consumption, note: NoteDetails) -> None:
         entry.rating, entry.in_stars = note.rating, note.in_stars
 
 
-def undo_notes(import_: Import) -> int:
-    """Undoes `write_notes` and `write_entries`, except for entries that were changed since. Returns their number.
-
-    Call it before the bottles are restored. The edit of an entry stays if its bottles keep their count.
-    """
-    written = {each["id"]: each for each in import_.notes}
-    entries = Consumption.objects.filter(cellar=import_.cellar_id, pk__in=written).select_for_update().order_by("pk")
-    changed_since = Bottle.objects.filter(cellar=import_.cellar_id, changed_at__gt=import_.applied_at)
-    kept_bottles = set(changed_since.values_list("pk", flat=True))
-    unchanged = [
-        entry
-        for entry in entries
-        if entry.version == written[entry.pk]["version"] and written[entry.pk].get("bottle") not in kept_bottles
-    ]
-    restored = [entry for entry in unchanged if "before" in written[entry.pk]]
-    fields = set()
-    for entry in restored:
-        for name, value in written[entry.pk]["before"].items():
-            setattr(entry, name, value)
-            fields.add(name)
-    if restored:
-        Consumption.objects.bulk_update(restored, sorted(fields), batch_size=CHUNK)
-    Consumption.objects.filter(pk__in=[entry.pk for entry in unchanged if "before" not in written[entry.pk]]).delete()
-    return len(entries) - len(unchanged)
+def _lock_entries(cellar: Cellar, ids: Iterable[int]) -> list[Consumption]:
+    return list(cellar.entries.filter(pk__in=ids).select_for_update().order_by("pk"))
 
 
-@contextmanager
-def keeping_notes(cellar: Cellar) -> Iterator[None]:
-    """Keeps imported notes whose diary entries are deleted within the block, as notes without a bottle."""
-    with_notes = cellar.entries.filter(bottle__isnull=False).exclude(source_key="")
-    before = list(with_notes.select_related("bottle").select_for_update(of=("self",)).order_by("pk"))
-    yield
-    remaining = set(with_notes.values_list("pk", flat=True))
-    notes = [
-        Consumption(
-            pk=entry.pk,
-            cellar=cellar,
-            quantity=1,
-            author_id=entry.author_id,
-            created_at=entry.created_at,
-            **describe_note(entry)._asdict(),
-        )
-        for entry in before
-        if entry.pk not in remaining
-    ]
-    Consumption.objects.bulk_create(notes, batch_size=CHUNK)
+def _read_values(entry: Consumption, names: Iterable[str]) -> dict[str, Any]:
+    return {name: getattr(entry, name) for name in names}
+
+
+def _dump_note(note: NoteDetails, created_at: datetime) -> dict[str, Any]:
+    """Returns the columns of a note without a bottle, except for its day, which is that of the entry that it joins."""
+    columns = note._asdict()
+    del columns["on"]
+    return columns | {"created_at": created_at.isoformat()}

@@ -1,4 +1,7 @@
-"""Creates an alert for each row of an imported wish list: for its wine if we know it, and else for its name."""
+"""Creates an alert for each row of an imported wish list: for its wine if we know it, and else for its name.
+
+An undo finds these alerts by their time, which is that of the import.
+"""
 
 from __future__ import annotations
 
@@ -10,9 +13,10 @@ from django.conf import settings
 from django.contrib.auth.base_user import AbstractBaseUser
 
 from alerts import labels
+from alerts.cover.twins import find_twins
 from alerts.models import Alert
 from alerts.saved_search import SavedSearch
-from alerts.services import AlertRefusedError, AlertRequest, create_alert
+from alerts.services import AlertRefusedError, AlertRequest, apply_delete, apply_to_alerts, create_alert
 from alerts.wishes import Wish
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, format_volume
@@ -43,6 +47,20 @@ def create_alerts(*, user: AbstractBaseUser, plan: Plan, currency: str, now: dat
         else:
             results[""] += 1
     return dict(+results)
+
+
+def delete_alerts(*, user_id: int, imported_at: datetime, now: datetime) -> int:
+    """Undoes `create_alerts`, except for alerts that their owner has changed since. Returns their number.
+
+    An alert that has got a twin counts as changed, since its owner has asked for the same on a pasted page.
+    """
+    created = Alert.live.filter(user=user_id, created_at=imported_at)
+    unedited = created.filter(edit_count=0, name="", expires_at=None)
+    unchanged = unedited.filter(snoozed_until=None, snoozed_until_rise=False).exclude(state=Alert.State.PAUSED)
+    twin_ids = [twins.for_all_shops.pk for twins in find_twins(user_id)]
+    ids = unchanged.exclude(pk__in=twin_ids).values_list("pk", flat=True)
+    apply_to_alerts(user_id=user_id, ids=ids, action=apply_delete, now=now)
+    return created.count()
 
 
 def _find_wines(plan: Plan) -> dict[BottleDetails, Wine]:
