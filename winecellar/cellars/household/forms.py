@@ -27,19 +27,18 @@ class NameForm(forms.Form):
         return name
 
 
-class NewAccountForm(SignUpForm):
-    """Unlike signing up, joining signs the person in at once. So it has to refuse an address that has an account."""
+class NewMemberForm(NameForm, SignUpForm):
+    """Creates the account and joins in one step, on a site that sends no emails.
+
+    It signs the person in at once, so it has to refuse an address that has an account.
+    """
+
+    def __init__(self, *args: Any, **options: Any) -> None:
+        super().__init__(*args, **options)
+        self.order_fields(["name", "email", "password1"])
 
     def validate_unique_email(self, value: str) -> str:
         super().validate_unique_email(value)
         if self.account_already_exists:
             raise forms.ValidationError(labels.ACCOUNT_EXISTS)
         return value
-
-
-class NewMemberForm(NameForm, NewAccountForm):
-    """Creates the account and joins in one step, on a site that sends no emails."""
-
-    def __init__(self, *args: Any, **options: Any) -> None:
-        super().__init__(*args, **options)
-        self.order_fields(["name", "email", "password1"])

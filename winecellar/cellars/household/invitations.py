@@ -54,7 +54,7 @@ def may_create_account(inviter: User) -> bool:
 
 
 def record_new_account(invitation: Invitation) -> None:
-    """Notes that a link has created its one account. Raises CellarRefusedError if it has done so before."""
+    """Notes that a link was used for its one sign-up. Raises CellarRefusedError if it was used for one before."""
     if not Invitation.objects.filter(pk=invitation.pk, has_created_account=False).update(has_created_account=True):
         raise CellarRefusedError(labels.LINK_ENDED)
 

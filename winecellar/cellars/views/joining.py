@@ -2,7 +2,7 @@
 
 from allauth.account.adapter import get_adapter
 from allauth.account.models import EmailAddress
-from allauth.account.utils import perform_login
+from allauth.account.utils import complete_signup, perform_login
 from django.conf import settings
 from django.contrib import messages
 from django.db import IntegrityError, transaction
@@ -15,10 +15,11 @@ from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods
 
 from security import rate_limits
+from winecellar.accounts.forms import SignUpForm
 from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.household import copies, invitations, labels, members
-from winecellar.cellars.household.forms import NameForm, NewAccountForm, NewMemberForm
+from winecellar.cellars.household.forms import NameForm, NewMemberForm
 from winecellar.cellars.household.selectors import describe_own_cellar
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.models import Invitation
@@ -80,7 +81,7 @@ def _join_as_visitor(request: HttpRequest, invitation: Invitation) -> HttpRespon
 
     On a site that sends emails, this only creates the account. Its user joins when the address is confirmed.
     """
-    form_class = NewAccountForm if settings.EMAIL_URL else NewMemberForm
+    form_class = SignUpForm if settings.EMAIL_URL else NewMemberForm
     if request.method != "POST":
         return _render_invitation(request, invitation, form=form_class())
     if not rate_limits.count_attempt(request, action="signup", key=""):
@@ -88,36 +89,39 @@ def _join_as_visitor(request: HttpRequest, invitation: Invitation) -> HttpRespon
     form = form_class(request.POST)
     if form.is_valid():
         try:
-            user = _sign_up(request, invitation, form)
+            if isinstance(form, NewMemberForm):
+                return _sign_up_and_join(request, invitation, form)
+            return _sign_up(request, invitation, form)
         except IntegrityError:  # another request has just created the account
             form.add_error("email", labels.ACCOUNT_EXISTS)
         except members.NameTakenError as error:
             form.add_error("name", str(error))
         except CellarRefusedError:
             return redirect(request.path)  # which now says why
-        else:
-            next_page = request.path
-            if isinstance(form, NewMemberForm):
-                messages.success(request, labels.JOINED)
-                next_page = reverse("cellar")
-            response: HttpResponse = perform_login(request, user, redirect_url=next_page)
-            return response
     return _render_invitation(request, invitation, form=form)
 
 
 @transaction.atomic
-def _sign_up(request: HttpRequest, invitation: Invitation, form: NewAccountForm) -> User:
-    """Creates an invited visitor's account, which joins at once if the form is for a new member.
+def _sign_up(request: HttpRequest, invitation: Invitation, form: SignUpForm) -> HttpResponse:
+    """Signs a visitor up as the site's own form does. Neither the answer nor the link shows who has an account."""
+    invitations.record_new_account(invitation)
+    get_adapter().return_after_confirmation(request)
+    response: HttpResponse
+    user, response = form.try_save(request)
+    if user:
+        response = complete_signup(request, user, email_verification=None, success_url=None)
+    messages.info(request, labels.JOIN_AFTER_SIGN_IN)
+    return response
 
-    A link that is refused leaves no account behind.
-    """
-    user = form.save(request)
-    if isinstance(form, NewMemberForm):
+
+def _sign_up_and_join(request: HttpRequest, invitation: Invitation, form: NewMemberForm) -> HttpResponse:
+    with transaction.atomic():  # a link that is refused leaves no account behind
+        user = form.save(request)
         members.join(invitation=invitation, user_id=user.pk, name=form.cleaned_data["name"], now=timezone.now())
-    else:
-        invitations.record_new_account(invitation)
-    get_adapter().send_confirmation_link(request, EmailAddress.objects.get(user=user))
-    return user
+        get_adapter().send_confirmation_link(request, EmailAddress.objects.get(user=user))
+    messages.success(request, labels.JOINED)
+    response: HttpResponse = perform_login(request, user, redirect_url=reverse("cellar"))
+    return response
 
 
 def _render_invitation(request: HttpRequest, invitation: Invitation, **shown: object) -> HttpResponse:

@@ -93,8 +93,8 @@ def test_a_visitor_creates_an_account_and_joins_without_any_email(settings: Any)
 @pytest.mark.slow
 def test_a_new_account_confirms_its_address_and_comes_back_to_join() -> None:
     path, nora = link(), Client()
-    assert "Confirm your email address first." in post(nora, path, **NORA)
-    assert "Confirm your email address first." in post(nora, path, name="Nora")
+    assert "open the invitation again" in post(nora, path, **NORA)
+    assert "Sign in to join" in post(nora, path, name="Nora")
     assert not Membership.objects.exists()
     assert path not in str(dict(nora.session)), "only the key's hash is stored"
     (confirmation,) = re.findall(r"/confirm-address/\S+", str(mail_to("nora@winecellar.example").body))
@@ -103,10 +103,28 @@ def test_a_new_account_confirms_its_address_and_comes_back_to_join() -> None:
 
 
 @pytest.mark.slow
+def test_an_unconfirmed_account_confirms_its_address_before_it_joins() -> None:
+    person("nora", confirmed=False)
+    assert "Confirm your email address first." in post(browser("nora"), link(), name="Nora")
+    assert not Membership.objects.exists()
+
+
+@pytest.mark.slow
+def test_the_form_of_a_link_does_not_tell_who_has_an_account() -> None:
+    answers = []
+    for email in (with_password(person("bob")).email, "nora@winecellar.example"):
+        path, visitor = link(), Client()
+        signed_up = post(visitor, path, email=email, password1=f"not {PASSWORD}")
+        signed_in = post(visitor, "/sign-in", login=email, password=f"not {PASSWORD}")
+        answers.append([words.replace(email, "") for words in (signed_up, get(visitor, path), signed_in)])
+    assert answers[0] == answers[1]
+
+
+@pytest.mark.slow
 def test_a_link_creates_one_account_also_before_anybody_has_joined() -> None:
     path = link()
     at_once(4, lambda number: Client().post(path, NORA | {"email": f"nora{number}@winecellar.example"}))
-    assert "This link has already created an account." in post(Client(), path, **NORA)
+    assert "Someone has already signed up with this link." in post(Client(), path, **NORA)
     assert User.objects.filter(email__startswith="nora").count() == 1
 
 
@@ -118,10 +136,13 @@ def test_where_emails_are_sent_only_a_confirmed_address_invites(settings: Any, e
     assert (Invitation.objects.count(), "Confirm your email address before" in words) == (links, not links)
 
 
-def test_a_visitor_with_an_account_signs_in_and_comes_back() -> None:
+@pytest.mark.parametrize("email_url", ["smtp://localhost", ""])
+def test_a_visitor_with_an_account_signs_in_and_comes_back(settings: Any, email_url: str) -> None:
+    settings.EMAIL_URL = email_url
     path, visitor = link(), Client()
     bob = with_password(person("bob"))
-    assert "Sign in to join." in post(visitor, path, **NORA | {"email": bob.email.upper()})
+    words = post(visitor, path, **NORA | {"email": bob.email.upper()})
+    assert ("open the invitation again" if email_url else "Sign in to join.") in words
     assert f'href="/sign-in?next={path}"' in visitor.get(path).text
     assert "Join cellar" in post(visitor, "/sign-in", login=bob.email, password=PASSWORD, next=path)
 
