@@ -75,7 +75,7 @@ def _separate_notes(cellar: Cellar, entries: Sequence[Consumption]) -> list[Cons
 
 def _find_joins(cellar: Cellar) -> dict[int, Record]:
     """Returns the records of the notes that any import has joined to a bottle, by the ID of the bottle's entry."""
-    joins = {}
+    joins: dict[int, Record] = {}
     applied = cellar.imports.filter(state=Import.State.APPLIED).order_by("applied_at")
     for records in applied.values_list("notes", flat=True).iterator(chunk_size=1):
         joins |= {record["entry"]: record for record in records if "alone" in record}
