@@ -114,6 +114,37 @@ def test_a_lot_that_sold_out_earlier_or_is_unreadable_does_not_sell_a_missing_ro
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
+def test_a_row_that_may_only_have_a_new_id_is_not_sold_out(send):
+    send(0, ALL, smallest_share=1)
+    may_be_the_same = [
+        row(2, 240, id="dearer"),
+        row(3, "#REF!", id="no-price"),
+        row(4, id="no-vintage", vintage="#REF!"),
+        row(5, id="no-size", title="Cuvée 5 MAG", size=""),
+    ]
+    others = [
+        row(6, id="next-vintage", vintage="2020"),
+        row(7, 40, id="magnum", size="150cl"),
+        row(8, id="longer-name", title="Cuvée 8 Blanc de Noirs"),
+    ]
+    for day in (1, 9):
+        send(day, [1, 9, 10], *may_be_the_same, *others, short_files="whole")
+    assert (gone(), sold_out()) == ([2, 3, 4, 5, 6, 7, 8], [6, 7, 8])
+    send(10, [1, 9, 10])
+    assert sold_out() == [2, 3, 4, 5, 6, 7, 8]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_list_with_a_row_that_may_be_any_product_sells_nothing_out(send):
+    send(0, ALL)
+    for day in (1, 9):
+        file = send(day, NINE, 'sku-10,"Cuvée" 10,75cl,2019,20,USD')
+    assert (file.nameless, gone(), sold_out()) == (1, [10], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("short_files", "lapsed"), [("parts", []), ("", [6, 7, 8, 9, 10])])
 def test_offers_that_were_kept_without_a_row_stay_only_if_the_merchant_sends_parts(send, short_files, lapsed):
     send(0, range(6, 11), absent="keep")
@@ -154,6 +185,18 @@ def test_a_part_that_comes_again_does_not_sell_out_the_other_part(send, client, 
     answer(client, merchant, "parts")
     send(13, REDS)
     assert (gone(), questions()) == ([], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_large_part_that_passes_for_the_whole_list_does_not_sell_out_a_small_one(send):
+    send(0, [9, 10])
+    for day in (1, 2):
+        send(day, range(1, 9))
+    send(3, [], row(11))  # a file of changes says nothing of the list before it
+    for day in (4, 12):
+        send(day, SEVEN)
+    assert (gone(), sold_out()) == ([8, 9, 10], [8])
 
 
 @pytest.mark.slow

@@ -20,8 +20,7 @@ def convert(run: Run) -> None:
     warned_of = MissingRow.objects.exclude(lapses_at=None)
     ending = [missing_rows.Absent.LAPSE, missing_rows.Absent.WITHDRAW]
     for merchant in Merchant.objects.filter(pk__in=warned_of.values("merchant"), catalogue_settings__absent__in=ending):
-        as_of = merchant.catalogue_settings.as_of or now
-        missing_rows.settle(merchant, warned_of.filter(merchant=merchant), as_of=as_of, fenced=run.fenced, now=now)
+        missing_rows.lapse_priced(merchant, warned_of.filter(merchant=merchant), fenced=run.fenced, now=now)
 
 
 def _settle_held_prices(run: Run, now: datetime) -> None:
