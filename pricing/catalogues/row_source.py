@@ -36,6 +36,7 @@ from pricing.tables.decoding import encoding_named
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.row_count import check_row_count
 from pricing.tables.text_stream import open_texts
+from pricing.tables.workbooks.worded_numbers import as_shown
 
 MAX_QUESTIONS = 5  # in the reason for a refusal; the report has all
 OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us", "is_preview")  # of FileSettings, not stored in "file"
@@ -275,5 +276,5 @@ def read_excerpt(file: CatalogueFile, *, source_id: str = "") -> str:
                 if found or not source_id or product.search(line):
                     found += line
                 if len(found) > EXCERPT_LENGTH:
-                    return found[:EXCERPT_LENGTH]
-    return (found or first)[:EXCERPT_LENGTH]
+                    return as_shown(found)[:EXCERPT_LENGTH]
+    return as_shown(found or first)[:EXCERPT_LENGTH]

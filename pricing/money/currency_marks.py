@@ -101,6 +101,11 @@ def currencies_of(mark: str, *, own: str = "") -> frozenset[str]:
     return CURRENCY_SIGNS.get(sign) or _LOCAL_SIGNS.get(sign, frozenset())
 
 
+def is_common_currency(mark: str) -> bool:
+    """Returns True for “CHF” and “R”, but not for a local sign such as “RP”, which has other meanings."""
+    return bool(currencies_of(mark)) and fold(mark).strip(" .") not in _LOCAL_SIGNS
+
+
 def pattern_of(signs: Iterable[str]) -> str:
     """Returns a regular expression for any of the signs. It prefers the longest: “$us” to “$”."""
     longest_first = sorted(signs, key=lambda sign: (-len(sign), sign))

@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import Protocol
 
 from pricing.tables.headers import HeaderName, normalize_name, read_name
+from pricing.tables.workbooks.worded_numbers import WordsMatter
 
 __all__ = ["Column", "Evidence", "Kind", "most", "normalize_name", "recognize"]
 
@@ -42,9 +43,14 @@ class Kind:
     unless: tuple[str, ...] = ()  # words that rule out `words` and `by_cells`
     proves: Callable[[Sequence[str]], bool] | None = None  # a stricter test of all cells, for `by_cells`
     is_money: bool = False  # no column that is named as a date has this kind
+    words_matter: WordsMatter | None = None  # of a workbook's number format; without a test, they all do
 
     def plus(self, *names: str) -> Kind:
         return replace(self, names=(*self.names, *map(normalize_name, names)))
+
+    def named(self, *names: str) -> Kind:
+        """Returns the kind for columns that have exactly these normalized names, whatever their cells."""
+        return Kind(self.key, self.label, names, words_matter=self.words_matter)
 
     @cached_property
     def _ranks(self) -> dict[str, int]:
@@ -121,6 +127,17 @@ def recognize(sheet: Sampled, kinds: Sequence[Kind]) -> list[Column]:
 
 def is_known_name(text: str, kinds: Iterable[Kind]) -> bool:
     return _by_name(read_name(text), list(kinds)) is not None
+
+
+def do_words_matter(words: str, *, header: str, kinds: Sequence[Kind]) -> bool:
+    """Returns whether a format's words can change a number below this header. If it may be money, they all can."""
+    name = read_name(header)
+    named = [kind for kind in kinds if _by_name(name, [kind])]
+    possible = named or [kind for kind in kinds if kind.is_suggested(name)]
+    tests = [kind.words_matter for kind in possible if kind.words_matter]
+    if not tests or any(kind.is_money for kind in possible):
+        return True
+    return any(test(words) for test in tests)
 
 
 def most(cells: Sequence[str], test: Callable[[str], object]) -> bool:

@@ -14,13 +14,15 @@ from pricing.money.currency_marks import currencies_of
 from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
-from pricing.tables.headers import BOTTLE
+from pricing.tables.headers import BOTTLE, CASE_AFTER_COUNT
 from pricing.tables.price_words import drop_price_words
 from pricing.text import is_text
 
 MAX_AMOUNT_LENGTH = 40
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")
 _STANDARD_BOTTLE = re.compile(r"750(?:[.,]0+)?|0?[.,]750*")
+_SIZE_WORD = re.compile(r"[0-9]|\b(?:[cm]?l\b|lt|lit|mag)")
+_CASE_WORD = re.compile(rf"\b(?:{CASE_AFTER_COUNT})\b")
 _WINE = r"(?:wines?|weine?|vins?|vin[oi]s?|wijn(?:en)?|viner|viinit?)"
 _COLOURS = (
     r"red|white|rose|orange|rot|weiss|rouge|blanc|ross[oi]|bianco|bianchi|rosat[oi]|tinto|blanco|rosado|branco|rood"
@@ -78,6 +80,24 @@ def is_vintage(cell: str) -> bool:
 
 def is_colour(cell: str) -> bool:
     return len(cell) < 40 and bool(_STYLE.fullmatch(normalize_name(cell)))
+
+
+def always(_words: str) -> bool:
+    return True
+
+
+def never(_words: str) -> bool:
+    """Says that no words in a number format change an ID, a year or a rating."""
+    return False
+
+
+def names_size(words: str) -> bool:
+    """Returns whether the words beside a number of bottles may give their size: “x 75cl”, “Magnums”."""
+    return bool(_SIZE_WORD.search(normalize_name(words))) or is_size(words)
+
+
+def names_size_or_case(words: str) -> bool:
+    return names_size(words) or bool(_CASE_WORD.search(normalize_name(words)))
 
 
 def _are_sizes(cells: Sequence[str]) -> bool:
@@ -182,6 +202,7 @@ VINTAGE = Kind(
     is_vintage,
     by_cells=True,
     unless=OTHER_YEARS + split_names("id, sku, code, no, nr, bin, price, stock, qty, quantity"),
+    words_matter=never,
 )
 SIZE = Kind(
     "size",
@@ -270,6 +291,7 @@ STOCK = Kind(
         cantidad, unidades, existencia, giacenz, voorraad, aantal, antal, beholdning, varasto"""
     ),
     is_count,
+    words_matter=names_size_or_case,
 )
 # These do not say which bottles they count: those in stock, in a case, or bought.
 QUANTITY = Kind(
@@ -285,12 +307,14 @@ QUANTITY = Kind(
     ),
     is_count,
     unless=split_names("per, pro, par, por, min, max, case, sold, ratings, price, size"),
+    words_matter=names_size_or_case,
 )
 CASES = Kind(
     "cases",
     "Cases",
     split_names("cases, number of cases, caisses, cartons, kisten, casse, cajas, dozen"),
     fits=is_count,
+    words_matter=names_size,
 )
 PACK = Kind(
     "pack",
@@ -301,6 +325,7 @@ PACK = Kind(
         vpe, ve, verpackungseinheit, colisage, pcb, flessen per doos, kolli, kollistorlek, pakkauskoko"""
     ),
     fits=is_count,
+    words_matter=names_size,
 )
 PRICE = Kind(
     "price",
@@ -361,5 +386,6 @@ GTIN = Kind(
     split_names("gtin, ean, upc, barcode"),
     lambda cell: cell.isdigit() and 8 <= len(cell) <= 14,
     unless=split_names("case, carton, karton, outer"),
+    words_matter=never,
 )
-LWIN = Kind("lwin", "LWIN", split_names("lwin, lwin18, lwin16, lwin11, lwin7, lwin code"))
+LWIN = Kind("lwin", "LWIN", split_names("lwin, lwin18, lwin16, lwin11, lwin7, lwin code"), words_matter=never)

@@ -10,15 +10,17 @@ import csv
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import lru_cache, partial
 from itertools import count, islice
 from typing import BinaryIO, NamedTuple
 
-from pricing.tables.columns import Kind, is_known_name
+from pricing.tables.columns import Kind, do_words_matter, is_known_name
 from pricing.tables.csv_cells import make_reader
 from pricing.tables.header_row import Header, find_header
 from pricing.tables.kinds import NAME
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.text_stream import HEAD_LENGTH, Text, open_texts
+from pricing.tables.workbooks.worded_numbers import NUMBER_MARK, WordsMatter, as_shown, read_marked
 
 SAMPLE_ROWS = 200
 _MARKUP = re.compile(r"\s*(?:<[a-z?!]|[\[{]\s*(?:[{\"\]]|$))", re.IGNORECASE)
@@ -52,17 +54,19 @@ class Sheet:
     ) -> None:
         self.text, self.name, self.hidden = text, text.name, text.hidden
         head = text.head[:HEAD_LENGTH]
-        header = find_header(head, kinds, "," if text.name else delimiter)
+        header = find_header(as_shown(head), kinds, "," if text.name else delimiter)
         if fixed and not any(header.names):
             header = header._replace(names=list(fixed))
         if text.name:  # the rows of a workbook end with their last value, which may be in a column without a name
             width = max(map(len, islice(csv.reader(head.split("\n")[:-1]), header.ends, None)), default=0)
             header = header._replace(names=header.names + [""] * (width - len(header.names)))
         self.header, self.header_line, self.titles = header.names, header.line, header.titles
+        tests = [lru_cache(partial(do_words_matter, header=name, kinds=kinds)) for name in header.names]
+        read_rows = partial(_read_rows, header=header, word_tests=tests, has_summaries=has_summaries)
         self.sample: list[Row] = []
         with suppress(UnreadableFileError):  # raised again by `rows`, if it is not because the head ends
-            self.sample.extend(islice(_read_rows(Text(iter([head]), text.name), header, has_summaries), SAMPLE_ROWS))
-        self.rows = _read_rows(text, header, has_summaries)
+            self.sample.extend(islice(read_rows(Text(iter([head]), text.name)), SAMPLE_ROWS))
+        self.rows = read_rows(text)
 
     def values(self, place: int) -> list[str]:
         """Returns the first cells of a column that are not empty, without headings."""
@@ -99,7 +103,7 @@ def read_sheets(
         yield sheet
 
 
-def _read_rows(text: Text, header: Header, has_summaries: bool) -> Iterator[Row]:
+def _read_rows(text: Text, *, header: Header, word_tests: Sequence[WordsMatter], has_summaries: bool) -> Iterator[Row]:
     names, width = header.names, len(header.names)
     reader = make_reader(islice(text.lines(), header.ends, None), header.delimiter, width)
     named = [place for place, name in enumerate(names) if name] or [0]
@@ -110,6 +114,8 @@ def _read_rows(text: Text, header: Header, has_summaries: bool) -> Iterator[Row]
             for found in reader:
                 line, before = before + 1 + header.ends, reader.line_num
                 cells = list(map(strip, found))
+                if text.name and NUMBER_MARK in "".join(cells):
+                    cells[:width] = map(read_marked, cells, word_tests)
                 filled = len(cells) - cells.count("")
                 if not filled:
                     continue

@@ -21,8 +21,9 @@ from pricing.tables.limits import (
     UnreadableFileError,
 )
 from pricing.tables.workbooks import archive, ods, xls, xlsx
-from pricing.tables.workbooks.cells import SheetCells, to_text
+from pricing.tables.workbooks.cells import Formatted, SheetCells, to_text
 from pricing.tables.workbooks.process import MARK
+from pricing.tables.workbooks.worded_numbers import mark_number
 
 # The caps grow with the rows, since the libraries keep all texts and a little of each row.
 BASE_MEMORY, MEMORY_PER_ROW = 160_000_000, 1_500
@@ -109,7 +110,7 @@ def _texts(sheet: SheetCells, decimal_sign: str, own_signs: tuple[str, ...]) -> 
     """Yields the rows with text, without the empty cells at their end. Repeats cells that are merged downwards."""
     merged: dict[int, tuple[int, str]] = {}  # the last row and the text, by column
     for number, values in sheet.rows:
-        cells = [to_text(value, decimal_sign, own_signs) for value in values]
+        cells = [_write_cell(value, decimal_sign, own_signs) for value in values]
         while cells and not cells[-1]:
             cells.pop()
         if len(cells) > MAX_COLUMNS:
@@ -126,6 +127,13 @@ def _texts(sheet: SheetCells, decimal_sign: str, own_signs: tuple[str, ...]) -> 
             if last > number and place < len(cells):
                 merged[place] = (last, cells[place])
         yield number, cells
+
+
+def _write_cell(value: object, decimal_sign: str, own_signs: tuple[str, ...]) -> str:
+    text = to_text(value, decimal_sign, own_signs)
+    if isinstance(value, Formatted):
+        return mark_number(text, to_text(value.number, decimal_sign))
+    return text
 
 
 if __name__ == "__main__":

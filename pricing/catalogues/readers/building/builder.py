@@ -41,7 +41,7 @@ from pricing.catalogues.readers.cells.sizes import add_unit, are_units
 from pricing.catalogues.readers.cells.tax import override, read_tax_cell, to_fields
 from pricing.catalogues.readers.columns.drinks import Categories
 from pricing.catalogues.readers.columns.guesses import guess_columns
-from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kinds_named
+from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kind_chosen_for, kinds_named
 from pricing.catalogues.readers.columns.layout import Layout, read_layout
 from pricing.catalogues.readers.columns.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.columns.tags import TagColumns
@@ -441,10 +441,13 @@ class TableFormat:
 
     def open_sheet(self, text: Text, settings: FileSettings, keep_alive: KeepAlive = do_nothing) -> Sheet:
         """Raises UnreadableFileError."""
-        chosen = [key for kinds in settings.chosen_columns.values() for key in kinds or ()]
-        chosen += [key for answers in settings.sheet_answers.values() for key in answers.get("unanswered", ())]
-        own = Kind("", "", tuple(filter(None, map(normalize_name, (*settings.columns.values(), *chosen)))))
-        sheet = Sheet(text, (*self.kinds, own), delimiter=settings.delimiter, fixed=self.fixed)
+        chosen = [(name, kind) for kind, name in settings.columns.items()]
+        for kinds in settings.chosen_columns.values():
+            chosen += (kinds or {}).items()
+        for answers in settings.sheet_answers.values():
+            chosen += answers.get("unanswered", {}).items()
+        own = [kind_chosen_for(normalize_name(name), kind) for name, kind in chosen if normalize_name(name)]
+        sheet = Sheet(text, (*self.kinds, *own), delimiter=settings.delimiter, fixed=self.fixed)
         return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)
 
 

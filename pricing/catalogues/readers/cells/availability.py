@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from pricing.tables.headers import BOTTLE, CASE
+from pricing.tables.headers import BOTTLE, CASE_AFTER_COUNT, PIECE
 from pricing.tables.kinds import split_names
 from pricing.text import fold
 
@@ -48,18 +48,17 @@ HIDDEN_WORDS = frozenset(
     )
 )
 _AUCTION = re.compile(r"a$|au[ck]tion|enchere|subasta|asta$|veiling|auksjon|huutokauppa")
-_UNITS = rf"{BOTTLE}|st|stk|stuck|stuks|pcs|pieces?|units?|unidades|uds|pz|pezzi|kpl|ks|szt|db|buc|kom|adet|шт|бр|本"
 # Words that change nothing: “only 3 bottles left”, “derzeit nicht mehr lieferbar”, “available in 2-3 days”.
 _FILLERS = re.compile(
     rf"""\b(?:only|left|remaining|currently|temporarily|now|nur|noch|sofort|derzeit|zurzeit|momentan|aktuell|mehr
     |vorubergehend|plus\ que|actuellement|temporairement|momentanement|solo|quedan|temporalmente|momentaneamente|nog
-    |slechts|tijdelijk|direct|meer|endast|kvar|tillfalligt|kun|midlertidigt?|tilapaisesti|{_UNITS})\b
+    |slechts|tijdelijk|direct|meer|endast|kvar|tillfalligt|kun|midlertidigt?|tilapaisesti|{BOTTLE}|{PIECE})\b
     |\b(?:in|within|sous|en|binnen)\ [0-9 ]+(?:working\ |werk)?(?:days?|tagen?|jours?|dias|giorni|dagen)\b""",
     re.VERBOSE,
 )
 _STOCK = re.compile(
     r"(?P<sign>[<>]?)\s*(?P<number>-?[1-9][0-9]{0,2}(?:[.,'’ ][0-9]{3})+|-?[0-9]{1,9})(?:[.,]0+)?\s*\+?"
-    rf"\s*(?P<case>(?:{CASE})\b)?\s*(?P<words>[^0-9]*)"
+    rf"\s*(?P<case>(?:{CASE_AFTER_COUNT})\b)?\s*(?P<words>[^0-9]*)"
 )
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from pricing.catalogues.readers.cells.availability import is_stock, is_stock_word
+from pricing.catalogues.readers.cells.availability import is_sold_out, is_stock, is_stock_word
 from pricing.catalogues.readers.cells.packs import is_pack_cell
 from pricing.catalogues.readers.cells.tax import read_tax_cell
 from pricing.catalogues.readers.options import ColumnKind
@@ -62,6 +62,10 @@ def _is_terms(cell: str) -> bool:
     return terms != NO_TERMS and not re.search(r"\w", rest)
 
 
+def _changes_stock(words: str) -> bool:
+    return kinds.names_size_or_case(words) or is_sold_out(words) or words.startswith("<")
+
+
 TAX = Kind(
     ColumnKind.TAX,
     "Tax or duty status",
@@ -85,6 +89,7 @@ KINDS: tuple[Kind, ...] = (
         ("sku",),
         lambda cell: len(cell) < 40,
         unless=split_names("name, description, parent, type, status, count"),
+        words_matter=kinds.never,
     ),
     replace(kinds.NAME, key=ColumnKind.TITLE),
     replace(kinds.CUVEE.plus(*VINEYARDS), key=ColumnKind.TITLE_REST),
@@ -155,6 +160,7 @@ KINDS: tuple[Kind, ...] = (
         by_cells=True,
         unless=NOT_STOCK + ABOUT_STOCK + PHOTOS,
         proves=lambda cells: most(cells, is_stock_word),
+        words_matter=_changes_stock,
     ),
     replace(
         kinds.STOCK,
@@ -165,6 +171,7 @@ KINDS: tuple[Kind, ...] = (
         + PHOTOS
         + kinds.NOT_BOTTLES
         + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
+        words_matter=_changes_stock,
     ),
     Kind(ColumnKind.CASES, "Cases in stock"),
     Kind(
@@ -215,6 +222,12 @@ SEVERAL_KINDS = frozenset(
 )
 
 
+def kind_chosen_for(name: str, key: str) -> Kind:
+    """Returns a kind for the normalized name of a column that a person has chosen. `key` is "" for an unused one."""
+    words_matter = next((kind.words_matter for kind in KINDS if kind.key == key), None)
+    return Kind("", "", (name,), words_matter=words_matter or kinds.always)
+
+
 def kinds_named(names: ColumnNames) -> Sequence[Kind]:
     """Returns the kinds of a format whose columns have fixed names."""
-    return [Kind(kind.key, kind.label, names.get(ColumnKind(kind.key), ())) for kind in KINDS]
+    return [kind.named(*names.get(ColumnKind(kind.key), ())) for kind in KINDS]

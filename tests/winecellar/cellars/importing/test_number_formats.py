@@ -7,6 +7,7 @@ import pytest
 from tests.helpers.cast import NOW
 from tests.helpers.catalogues.reading import workbook
 from tests.helpers.cellars.cast import cellar
+from tests.helpers.cellars.exports import read
 from tests.helpers.cellars.tables import table
 from winecellar.cellars.importing.plan import make_plan
 from winecellar.cellars.importing.preview.services import preview_file
@@ -33,6 +34,19 @@ def test_a_price_counts_unless_its_words_may_mean_other_bottles(size, price, pai
 @pytest.mark.parametrize("quantity", ["4 本", "4 left"])
 def test_a_quantity_may_have_a_word(quantity):
     assert table("Wine,Quantity", f"Vietti Barolo 2019,{quantity}").bottles == 4
+
+
+@pytest.mark.parametrize(("quantity", "bottles"), [("3 cases", 0), ("3 Magnums", 3), ("6 pack", 6)])
+def test_a_number_of_cases_is_no_case_of_so_many_bottles(quantity, bottles):
+    assert table("Wine,Quantity,Price", f"Vietti Barolo 2019,{quantity},25").bottles == bottles
+
+
+@pytest.mark.slow
+def test_words_that_cannot_change_a_number_cost_no_bottle_price_or_rating():
+    rows = [["Wine", "Quantity", "Price", "Rating"], ["Vietti Barolo 2019", 3, 24, 92], ["Muga Rioja 2019", 1, 9, 17]]
+    formats = {"B2": '0" Einh."', "C2": '0.00" €*"', "D2": '"RP "0', "C3": '"from "0', "D3": '0"/20"'}
+    lots = read(workbook(rows, formats=formats)).lots
+    assert [(lot.quantity, lot.details.paid, lot.details.rating) for lot in lots] == [(3, 24, 92), (1, None, 85)]
 
 
 @pytest.mark.slow

@@ -23,6 +23,9 @@ def priced(cell, size="75cl", header="Price"):
     case("a case without a count", priced("300/case"), "waits: no count"),
     case("each", priced("25 each"), "25 for 750 ml"),
     case("each, as in the header", priced("25 ea", "6 x 75cl", "Bottle price"), "25 for 750 ml"),
+    case("per piece", priced("25 €/St."), "25 for 750 ml"),
+    case("per piece, in Dutch", priced("€ 25 p/st"), "25 for 750 ml"),
+    case("a rate of tax", priced("25 € inkl. 19% MwSt."), "25 for 750 ml, tax included"),
     case("each of a pack", priced("25 each", "6/750"), "waits: bottle or case", ASKS),
     case("against the answer", priced("25/btl", "6/750"), "25 for 750 ml", chosen_columns=choose(price="price")),
     case("only a sign", priced("25 zł"), "25 PLN for 750 ml"),
@@ -40,6 +43,8 @@ def test_known_words_after_a_price_count_for_its_row(data, settings, expected):
         priced("25 per bottle", "6 x 75cl", "Case price"),
         "Wine;Price;Sale price | Barolo 2019;25 IB;20 DP",
         priced("25 each", "6 x 75cl", "Case price"),
+        priced("25 €/St.", "6 x 75cl", "Case price"),
+        priced("25 € less 10%"),
         "Wine;Price | Cases of 6; | Barolo 2019;25 each",
     ],
 )
@@ -97,3 +102,23 @@ def test_a_workbook_may_have_any_sign_of_the_merchants_own_currency():
     formats = {"B2": '"S/"#,##0.00', "B3": r"[$S/.-280A]\ #,##0.00", "B4": "[$₡-140A]#,##0.00"}
     taken = take(workbook(rows, formats=formats), currency="PEN")
     assert [row.price for row in taken.raw] == ["120", "30", "₡ 40"]
+
+
+@pytest.mark.slow
+def test_the_words_of_a_number_format_count_only_where_they_can_change_the_number():
+    header = ["SKU", "Wine", "Vintage", "Price", "Stock now"]
+    rows = [header, *([number, f"Cuvée {number}", 2019, 25, 12] for number in range(1, 7))]
+    formats = {"A2": '"W-"0000', "C2": '"Vintage "0', "E2": '"ca. "0" Einh."', "A3": '"R"0000', "E3": '0" OWC"'}
+    formats |= {"A4": '"RM"0', "D4": '"from "0', "E5": '0" sold"'}
+    data = workbook(rows, formats=formats)
+    assert [row.source_id for row in take(data).raw][:3] == ["1", "R 2", "3"]
+    offers = ["25 for 750 ml, 12 in stock", "25 for 750 ml", "rejected: currency", "rejected: availability"]
+    assert read_offers(data)[:4] == offers
+
+
+@pytest.mark.slow
+def test_a_persons_choice_and_a_unit_of_volume_count_more_than_a_columns_name():
+    rows = [["Fach", "Wine", "Code", "Quantity"], [42, "Barolo 2019", 25, 150]]
+    data = workbook(rows, formats={"A2": '"W-"0000', "C2": '"from "0', "D2": '0" cl"'})
+    [row] = take(data, columns={"source_id": "Fach", "price": "Code"}).raw
+    assert (row.source_id, row.price, row.size) == ("42", "from 25", "150 cl")
