@@ -98,11 +98,10 @@ def _value(cell: Element) -> object:
 
 def _add_texts(number: float, shown: str, currency: str) -> object:
     """Returns the exact number with the texts that are shown around it. The currency's code replaces its sign."""
-    texts = _NUMBER.split(shown.replace('"', ""))
-    if len(texts) == 1:
-        return Formatted(number, f'"{texts[0]}"')
-    if len(texts) > 2:  # “120.00 /6”
-        return shown
+    shown = shown.replace('"', "")
+    texts = _NUMBER.split(shown)
+    if len(texts) != 2:  # “POA” or “120.00 /6”
+        return Formatted(number, f'"{shown}"')
     before, after = texts
     if currency:
         words = f"{before} {after}".replace("-", " ").split()

@@ -13,12 +13,13 @@ from pricing.money.currency_marks import is_common_currency
 
 NUMBER_MARK = "\ufdd0"  # Unicode reserves it for a program's own use
 _MARKED_NUMBER = re.compile(f"{NUMBER_MARK}[^{NUMBER_MARK}]*{NUMBER_MARK}")
+_DIGIT = re.compile(r"[0-9]")
 WordsMatter = Callable[[str], bool]  # whether a format's words can change what a number means
 
 
 def mark_number(shown: str, number: str) -> str:
     """Adds the bare number to a cell that shows it with other words than its currency."""
-    if number not in shown.split():
+    if shown.isdigit() or not _DIGIT.search(shown):  # “00042” or “POA”
         return shown
     words = _remove_number(shown, number)
     if not words or is_common_currency(words):

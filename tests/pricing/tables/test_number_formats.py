@@ -8,6 +8,7 @@ import pytest
 from pricing.money.local_signs import find_local_signs
 from pricing.tables.workbooks import ods
 from pricing.tables.workbooks.cells import Formatted, to_text
+from pricing.tables.workbooks.worded_numbers import mark_number, read_marked
 from tests.helpers.tables.workbooks import ods_file, ods_row
 
 
@@ -97,3 +98,11 @@ def test_an_open_document_cell_keeps_its_shown_texts(currency, shown, text):
     sheet = next(ods.read(ZipFile(io.BytesIO(ods_file(f"<table:table>{ods_row(cell)}</table:table>")))))
     [(_, [value])] = sheet.rows
     assert to_text(value, ".") == text
+
+
+@pytest.mark.parametrize(
+    ("shown", "bare"), [("W- 42", "42"), ("000-042", "42"), ("00042", "00042"), ("R 42", "R 42"), ("POA", "POA")]
+)
+def test_a_number_without_its_words_keeps_its_zeros_and_its_currency(shown, bare):
+    cell = mark_number(shown, "42")
+    assert (read_marked(cell, lambda _: True), read_marked(cell, lambda _: False)) == (shown, bare)
