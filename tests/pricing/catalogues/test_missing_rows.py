@@ -17,7 +17,8 @@ from pricing.models import AnyOffer, CatalogueSettings, Listing, MissingRow
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers.cast import NOW
-from tests.helpers.catalogues.importing import at, csv, prices, row, shelf, taken
+from tests.helpers.catalogues.importing import HEAD, at, csv, prices, row, shelf, taken
+from tests.helpers.catalogues.reading import workbook
 from tests.helpers.pricing.admin import staff
 
 ALL, NINE, SEVEN, FOUR = range(1, 11), range(1, 10), range(1, 8), range(1, 5)
@@ -141,6 +142,18 @@ def test_a_list_with_a_row_that_may_be_any_product_sells_nothing_out(send):
     for day in (1, 9):
         file = send(day, NINE, 'sku-10,"Cuvée" 10,75cl,2019,20,USD')
     assert (file.nameless, gone(), sold_out()) == (1, [10], [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(("last_sheet", "ended"), [([row(10)], []), ([HEAD], [10])], ids=["unreadable", "emptied"])
+def test_a_sheet_that_we_can_no_longer_read_is_not_sold_out(merchant, last_sheet, ended):
+    shelf(10)
+    for day, lines in ((0, [HEAD, row(10)]), (1, last_sheet), (9, last_sheet)):
+        sheets = ([HEAD, *map(row, NINE)], lines, ["Thank you for your order"])
+        data = workbook(*([line.split(",") for line in sheet] for sheet in sheets))
+        taken(merchant, data, hours=24 * day)
+    assert (gone(), sold_out()) == ([10], ended)
 
 
 @pytest.mark.slow
