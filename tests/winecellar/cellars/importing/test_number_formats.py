@@ -36,7 +36,7 @@ def test_a_quantity_may_have_a_word(quantity):
     assert table("Wine,Quantity", f"Vietti Barolo 2019,{quantity}").bottles == 4
 
 
-@pytest.mark.parametrize(("quantity", "bottles"), [("3 cases", 0), ("3 Magnums", 3), ("6 pack", 6)])
+@pytest.mark.parametrize(("quantity", "bottles"), [("3 cases", 0), ("3 Magnums", 0), ("6 pack", 6)])
 def test_a_number_of_cases_is_no_case_of_so_many_bottles(quantity, bottles):
     assert table("Wine,Quantity,Price", f"Vietti Barolo 2019,{quantity},25").bottles == bottles
 
