@@ -12,7 +12,7 @@ from typing import Any
 from django import forms
 from django.contrib import admin, messages
 from django.core.exceptions import PermissionDenied
-from django.db.models import Count, Min, QuerySet
+from django.db.models import Count, Min, Q, QuerySet
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.template.response import TemplateResponse
@@ -41,7 +41,7 @@ from winecellar.purchases.models import (
     Seller,
     StockItem,
 )
-from winecellar.purchases.selectors import PurchaseStatus, get_item, is_selling, status_label
+from winecellar.purchases.selectors import PurchaseStatus, get_item, is_selling, select_owed_refunds, status_label
 from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError
 
 RUNBOOK = "docs/runbooks/purchases.md"
@@ -83,9 +83,14 @@ ANSWERS_FOR_MERCHANT = {
         Event.RESOLVE, "Mark as shipped", "The merchant has shipped the order, so it stands. We email the buyer."
     ),
 }
+MARK_REFUND_AS_PAID = PurchaseAction(
+    Event.RESOLVE, "Mark refund as paid", "You have paid the buyer for each refund that failed. This moves no money."
+)
 
 
 def _adapt(action: PurchaseAction, purchase: Purchase) -> PurchaseAction:
+    if action.event is Event.RESOLVE and services.find_mark(purchase) is Entry.Kind.REFUND_PAID:
+        return MARK_REFUND_AS_PAID
     return ANSWERS_FOR_MERCHANT.get(action.event, action) if purchase.awaits_cancellation else action
 
 
@@ -105,7 +110,9 @@ class PurchaseStateFilter(admin.SimpleListFilter):
     def queryset(self, request: HttpRequest, queryset: QuerySet[Purchase]) -> QuerySet[Purchase]:
         match self.value():
             case "person":
-                return queryset.filter(state__in=[state.value for state in NEEDS_OPERATOR]).order_by("changed_at")
+                is_unclear = Q(state__in=[state.value for state in NEEDS_OPERATOR])
+                owed = list(select_owed_refunds().values_list("purchase", flat=True))
+                return queryset.filter(is_unclear | Q(pk__in=owed)).order_by("changed_at")
             case "open":
                 return queryset.exclude(HAS_ENDED).order_by("changed_at")
             case "unshipped":
@@ -185,6 +192,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
             label=status_label(purchase),
             canceled_by=PurchaseStatus(purchase, entries, []).canceled_by,
             dispute_note=labels.DISPUTE_STATES.get(purchase.dispute, ""),
+            owed_refunds=select_owed_refunds().filter(purchase=purchase),
             needs_operator=purchase.state in NEEDS_OPERATOR,
             keys=[f"{purchase.reference}-{step}" for step in ("open", "confirm", "refund-1")],
         )
@@ -197,6 +205,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
             raise Http404
         if not request.user.has_perm(action.permission):
             raise PermissionDenied
+        action = _adapt(action, purchase)
         cancels_sale = action.event is Event.COMPENSATE and purchase.is_bought
         form = (CancelSaleForm if cancels_sale else ReasonForm)(request.POST or None)
         if request.method == "POST" and form.is_valid():
@@ -212,9 +221,10 @@ class PurchaseAdmin(ReadOnlyAdmin):
             except PurchaseRefusedError as error:
                 form.add_error(None, str(error))
             else:
-                messages.success(request, labels.ACTION_DONE[action.event].format(reference=purchase.reference))
+                done = labels.REFUND_MARKED if action is MARK_REFUND_AS_PAID else labels.ACTION_DONE[action.event]
+                messages.success(request, done.format(reference=purchase.reference))
                 return redirect("admin:purchases_purchase_change", pk)
-        return self._render(request, "action", purchase, action=_adapt(action, purchase), form=form)
+        return self._render(request, "action", purchase, action=action, form=form)
 
     def _get_purchase(self, request: HttpRequest, object_id: str) -> Purchase:
         if not self.has_view_permission(request):

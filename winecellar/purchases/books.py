@@ -6,6 +6,7 @@ The caller has locked the purchase.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from winecellar.purchases.models import Dispute, Money, Purchase
 from winecellar.purchases.payments.status import DisputeStatus, Movement, PaymentStatus
@@ -16,10 +17,13 @@ def movements(purchase: Purchase, status: PaymentStatus) -> Iterator[Movement]:
     if status.taken:
         yield Movement(Money.Kind.CHARGE.value, status.intent_id, status.taken, status.currency, status.fee)
     for refund in status.refunds:
+        sent = Movement(Money.Kind.REFUND.value, refund.refund_id, refund.amount, status.currency)
         if refund.state == "made":
-            yield Movement(Money.Kind.REFUND.value, refund.refund_id, refund.amount, status.currency)
-        elif refund.state == "failed" and _is_recorded(purchase, refund.refund_id):
-            yield Movement(Money.Kind.RETURNED.value, refund.refund_id, refund.amount, status.currency)
+            yield sent
+        # A purchase that stays sold has no state for a failed refund, so only its money shows that.
+        elif refund.state == "failed" and (purchase.is_bought or _is_recorded(purchase, refund.refund_id)):
+            yield sent
+            yield replace(sent, kind=Money.Kind.RETURNED.value)
     yield from status.movements
 
 
@@ -28,7 +32,7 @@ def has_new_refund(purchase: Purchase, status: PaymentStatus) -> bool:
 
 
 def has_newly_returned_refund(purchase: Purchase, status: PaymentStatus) -> bool:
-    """Returns whether a refund that we have booked has failed since, as it can weeks later."""
+    """Returns whether a refund has failed since the last answer, as it can weeks later."""
     returned = [each for each in movements(purchase, status) if each.kind == Money.Kind.RETURNED]
     return any(not _is_recorded(purchase, each.provider_id, Money.Kind.RETURNED) for each in returned)
 

@@ -295,7 +295,6 @@ def _notice(email: PurchaseEmail, *, total: str, refund: str) -> dict[str, str]:
         refund=refund,
         in_all=in_all if email.refunded > email.refund else "",
         undeliverable=f"{labels.UNDELIVERABLE} " if email.is_undeliverable else "",
-        remedy=labels.REPLY_FOR_REFUND if email.state in SOLD else labels.TEAM_TAKES_CARE,
         shop=email.merchant_name,
         reason=email.reason,
         residue=CHARGE.residue,

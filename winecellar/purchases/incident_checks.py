@@ -27,6 +27,7 @@ from winecellar.purchases.models import (
     Seller,
 )
 from winecellar.purchases.payments.handler import BREAKER
+from winecellar.purchases.selectors import select_owed_refunds
 from winecellar.purchases.state_machine import NEEDS_OPERATOR, DisputeState, PurchaseState
 
 ALARMS = {
@@ -80,10 +81,12 @@ def find_conditions(now: datetime) -> Iterator[Condition]:
 def _find_payment_conditions(now: datetime) -> Iterator[Condition]:
     in_progress = Purchase.objects.order_by().exclude(HAS_ENDED)
     unclear = [state.value for state in sorted(NEEDS_OPERATOR)]
-    waiting = in_progress.filter(state__in=unclear).aggregate(count=Count("pk"), oldest=Min("changed_at"))
-    if waiting["count"]:
-        text = labels.ONE_NEEDS_DECISION if waiting["count"] == 1 else labels.MANY_NEED_DECISION
-        summary = text.format(count=waiting["count"], age=span(now - waiting["oldest"]))
+    waiting_since = dict(in_progress.filter(state__in=unclear).values_list("pk", "changed_at"))
+    for purchase_id, failed_at in select_owed_refunds().values_list("purchase", "at"):
+        waiting_since.setdefault(purchase_id, failed_at)
+    if waiting_since:
+        text = labels.ONE_NEEDS_DECISION if len(waiting_since) == 1 else labels.MANY_NEED_DECISION
+        summary = text.format(count=len(waiting_since), age=span(now - min(waiting_since.values())))
         yield Condition("purchase-needs-person", "purchases", Severity.PAGE, summary)
     slow = in_progress.exclude(state__in=unclear).filter(changed_at__lt=now - settings.PURCHASE_SLOW_AFTER)
     slow = slow.exclude(dispute=DisputeState.OPEN.value)  # a refund waits for the bank, which takes months
@@ -135,7 +138,12 @@ def page_url(subject: str) -> str:
     """Returns the purchases that an incident is about. Its subject is a state, a reference or a merchant."""
     if subject == LOST_PAYMENTS:
         return reverse("admin:purchases_lostpayment_changelist")
-    query = {"standing": "open"} if subject in ("purchases", *PurchaseState) else {"q": subject}
+    if subject == "purchases":
+        query = {"standing": "person"}
+    elif subject in tuple(PurchaseState):
+        query = {"standing": "open"}
+    else:
+        query = {"q": subject}
     return f"{reverse('admin:purchases_purchase_changelist')}?{urlencode(query)}"
 
 

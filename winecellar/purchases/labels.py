@@ -151,6 +151,7 @@ DELIVERY_ENTRIES = {
     "unarrived": "You said that the order hasn’t arrived",
     "requested": "You asked to cancel the order",
     "no_bottles": "The shop said that it can’t deliver",
+    "paid": "Our team settled the failed refund",
 }
 EVENTS = {
     Event.CHARGED: "Your card was charged",
@@ -233,13 +234,12 @@ NOTICES = {
     ),
     "unrefunded": (
         "Refund failed",
-        "{undeliverable}Our refund of {refund} for your order from {shop} didn’t reach your card. {remedy}",
+        "{undeliverable}Our refund of {refund} for your order from {shop} didn’t reach your card. "
+        "Our team is taking care of it.",
         "View order",
     ),
 }
 REFUNDED_IN_ALL = "With our earlier refunds, that makes {refunded}. "
-TEAM_TAKES_CARE = "Our team is taking care of it."
-REPLY_FOR_REFUND = "Please reply to this email, so that we can pay you in another way."
 # Orders without a delivery address have no confirmation of shipping.
 UNSHIPPED_NOTE = "If you haven’t sent the bottles yet, please don’t. "
 REVERSAL_NOTE = "We take your share of it back from your Stripe account."
@@ -250,6 +250,7 @@ ACTION_DONE = {
     Event.COMPENSATE: "Purchase {reference} was cancelled.",
     Event.RESOLVE: "Purchase {reference} was marked as resolved.",
 }
+REFUND_MARKED = "The failed refund of purchase {reference} was marked as paid."
 PAUSED_MEANWHILE = "This seller was paused while you had the page open, and stays paused: {reason}"
 BELOW_RESERVED = "{count} bottles are reserved for payments in progress. Enter at least this number."
 ONE_NEEDS_DECISION = "1 purchase needs a decision. It has been waiting for {age}."

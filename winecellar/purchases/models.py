@@ -410,6 +410,7 @@ class Entry(models.Model):
         NOT_ARRIVED = "unarrived", "arrival taken back by the buyer"
         CANCELLATION_REQUESTED = "requested", "cancellation requested by the buyer"
         UNDELIVERABLE = "no_bottles", "the merchant cannot deliver"
+        REFUND_PAID = "paid", "failed refund paid by hand"  # its `detail` starts with the refund's ID and a colon
 
     BY_MERCHANT = "merchant"  # in place of an operator's ID
 
@@ -440,7 +441,7 @@ class Money(models.Model):
     class Kind(models.TextChoices):
         CHARGE = "charge", "Charge"
         REFUND = "refund", "Refund"
-        RETURNED = "returned", "Returned refund"
+        RETURNED = "returned", "Refund failed"
         CHARGEBACK = "chargeback", "Taken back by the bank"
         REINSTATED = "reinstated", "Charged again by the bank"
         TRANSFER = "transfer", "Transfer to the merchant"
@@ -472,6 +473,8 @@ class Money(models.Model):
             models.UniqueConstraint(name="purchases_money_identity", fields=["purchase", "kind", "provider_id"]),
             models.CheckConstraint(name="purchases_money_amount", condition=Q(amount__gt=0)),
         )
+        # For the alarm about failed refunds.
+        indexes = (models.Index(name="purchases_money_returned", fields=["purchase"], condition=Q(kind="returned")),)
 
     def __str__(self) -> str:
         return f"{self.purchase_id} {self.kind} {self.currency} {self.amount}"

@@ -8,7 +8,8 @@ from datetime import datetime
 from decimal import Decimal
 
 from django.conf import settings
-from django.db.models import F, Q
+from django.db.models import Exists, F, OuterRef, Q, QuerySet, Value
+from django.db.models.functions import Concat
 
 from pricing.constants import PRICE_CURRENCY, TAX_EXCLUDED
 from pricing.countries import country_name
@@ -134,6 +135,17 @@ def find_open_order(*, user_id: int, item_id: int) -> Purchase | None:
 def get_card(user_id: int) -> Card | None:
     """Returns the card to which purchases are charged. One query."""
     return Card.objects.filter(user_id=user_id).exclude(method_id="").first()
+
+
+def select_owed_refunds() -> QuerySet[Money]:
+    """Returns the failed refunds of purchases that stay sold, until an operator has marked them as paid."""
+    payments = Entry.objects.filter(
+        purchase=OuterRef("purchase"),
+        kind=Entry.Kind.REFUND_PAID,
+        detail__startswith=Concat(OuterRef("provider_id"), Value(":")),
+    )
+    failed = Money.objects.filter(kind=Money.Kind.RETURNED, purchase__state__in=[state.value for state in SOLD])
+    return failed.exclude(Exists(payments))
 
 
 @dataclass(frozen=True)
@@ -263,6 +275,13 @@ class PurchaseStatus:
     def refunded(self) -> Decimal:
         signs = {Money.Kind.REFUND.value: 1, Money.Kind.RETURNED.value: -1}
         return sum((signs.get(row.kind, 0) * row.amount for row in self.money), Decimal(0))
+
+    @property
+    def owed_refunds(self) -> list[Money]:
+        """Makes one query, and none unless a refund has failed."""
+        if not any(row.kind == Money.Kind.RETURNED for row in self.money):
+            return []
+        return list(select_owed_refunds().filter(purchase=self.purchase))
 
     @property
     def residue(self) -> str:

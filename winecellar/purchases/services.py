@@ -50,7 +50,7 @@ from winecellar.purchases.models import (
     order_url,
 )
 from winecellar.purchases.payments.minor_units import AmountError, check_total
-from winecellar.purchases.selectors import find_open_order
+from winecellar.purchases.selectors import find_open_order, select_owed_refunds
 from winecellar.purchases.state_machine import ENDED, RESERVES, UNDONE, Event, PurchaseRefusedError, PurchaseState
 from winecellar.purchases.transitions import (
     StepResult,
@@ -440,6 +440,9 @@ def undo_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> datetime | N
         purchase.arrived_at = None
         purchase.save(update_fields=["arrived_at"])
         _log(purchase, Entry.Kind.NOT_ARRIVED, "", now)
+        dropped_request = purchase.mails.filter(kind=PurchaseMail.Kind.REQUESTED, state=PurchaseMail.State.UNWANTED)
+        if purchase.awaits_cancellation and dropped_request.exists():
+            queue_new_email(purchase.pk, PurchaseMail.Kind.REQUESTED, now=now)
     return arrived_at
 
 
@@ -502,7 +505,7 @@ def can_intervene(purchase: Purchase, event: Event) -> bool:
     """Returns whether `intervene` would accept this event now."""
     if event is Event.COMPENSATE and purchase.unchecked_since:
         return False
-    if event is Event.RESOLVE and _find_mark(purchase):
+    if event is Event.RESOLVE and find_mark(purchase):
         return True
     try:
         decide_for(purchase, StepResult(purchase.pk, event), in_stock=True)
@@ -527,7 +530,7 @@ def intervene(
         purchase = _lock_purchase(pk=purchase_id)
         if event is Event.COMPENSATE and purchase.unchecked_since:
             raise PurchaseRefusedError(labels.NOT_CHECKED_YET)
-        if event is Event.RESOLVE and (mark := _find_mark(purchase)):
+        if event is Event.RESOLVE and (mark := find_mark(purchase)):
             _clear_mark(purchase, mark, note[:500], now, by=by)
         elif event is Event.COMPENSATE and is_undeliverable and purchase.is_bought:
             _cancel_undeliverable(purchase, note[:500], now, by=by)
@@ -543,12 +546,14 @@ def intervene(
         )
 
 
-def _find_mark(purchase: Purchase) -> Entry.Kind | None:
-    """Returns what resolving an ended purchase would record: the end of a doubt, or else of an unsettled transfer."""
+def find_mark(purchase: Purchase) -> Entry.Kind | None:
+    """Returns what resolving an ended purchase would record; None if nothing about it waits for an operator."""
     if purchase.state not in ENDED or (purchase.is_bought and purchase.is_payment_unknown):
         return None
     if purchase.awaits_cancellation:
         return Entry.Kind.SHIPPED
+    if select_owed_refunds().filter(purchase=purchase).exists():
+        return Entry.Kind.REFUND_PAID
     if purchase.doubt and purchase.is_bought and purchase.is_unshipped:
         return Entry.Kind.CLEARED
     if purchase.unsettled_since:
@@ -559,6 +564,10 @@ def _find_mark(purchase: Purchase) -> Entry.Kind | None:
 def _clear_mark(purchase: Purchase, mark: Entry.Kind, note: str, now: datetime, by: str) -> None:
     if mark is Entry.Kind.SHIPPED:
         _ship(purchase, "", now, by=by)
+        return
+    if mark is Entry.Kind.REFUND_PAID:
+        for refund in select_owed_refunds().filter(purchase=purchase):
+            _log(purchase, mark, f"{refund.provider_id}: {note}"[:500], now, by=by)
         return
     if mark is Entry.Kind.CLEARED:
         Purchase.objects.filter(pk=purchase.pk).update(doubt="")

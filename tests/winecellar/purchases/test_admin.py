@@ -120,7 +120,7 @@ def test_an_incident_about_purchases_links_to_their_page_and_runbook(unclear: Pu
     assert monitor.evaluate(timezone.now())
     incident = Incident.objects.get(alarm="purchase-needs-person")
     assert runbook_path(incident.alarm) == "docs/runbooks/purchases.md"
-    assert related_pages(incident) == ["/admin/purchases/purchase/?standing=open"]
+    assert related_pages(incident) == ["/admin/purchases/purchase/?standing=person"]
 
 
 def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserved(provider: PaymentServer) -> None:

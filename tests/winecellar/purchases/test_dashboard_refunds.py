@@ -7,7 +7,9 @@ from django.core import mail
 from django.utils import timezone
 
 from jobs.worker.process.draining import drain
+from tests.helpers.pages.forms import open_form
 from tests.helpers.purchases.cast import alarms, cancel_and_accept, check_books, state_of, work
+from tests.helpers.purchases.operators import operator
 from tests.helpers.purchases.pages import buyers_page, shipping_page
 from tests.helpers.purchases.payouts import order, paid
 from tests.helpers.purchases.shipping import ship
@@ -132,8 +134,29 @@ def test_a_partial_refund_that_fails_late_is_reported_and_not_counted(provider: 
     provider.bank.end_refund(refund["id"], "failed")
     report(provider)
     assert mail.outbox[-1].subject.startswith(f"{FAILED}: $9.90 for 2 bottles")
-    assert "Please reply to this email" in mail.outbox[-1].body
+    assert "Our team is taking care of it." in mail.outbox[-1].body
+    assert "Our refund of $9.90 didn’t reach your card." in buyers_page(purchase)
+    assert list(alarms()) == ["purchase-needs-person"]
     cancel_and_accept(purchase)
     work(waits=True)
+    assert alarms() == {} and "didn’t reach" not in buyers_page(purchase)
     last = [email for email in mail.outbox if email.to == [purchase.buyer.email]][-1]
     assert last.subject.startswith("Your refund: $308.00") and "We refunded the full amount." in last.body
+
+
+def test_each_failed_partial_refund_waits_for_an_operator_even_if_it_was_only_pending(provider: PaymentServer) -> None:
+    purchase, charlie = paid(provider), operator("resolve_purchase")
+    purchases = "/admin/purchases/purchase/"
+    for is_pending in (False, True):
+        refund = provider.bank.refund(purchase.intent_id, amount=990, pending=is_pending)
+        report(provider)
+        assert alarms() == {}
+        provider.bank.end_refund(refund["id"], "failed")
+        report(provider)
+        assert list(alarms()) == ["purchase-needs-person"]
+        assert purchase.reference in charlie.get(f"{purchases}?standing=person").text
+        assert buyers_page(purchase).count("didn’t reach your card") == 1
+        form = open_form(charlie, f"{purchases}{purchase.pk}/act/resolve/", "Mark refund as paid")
+        form.send(charlie, note="By bank transfer")
+        assert alarms() == {} and "didn’t reach" not in buyers_page(purchase)
+    assert (state_of(purchase), subjects().count(FAILED)) == (PurchaseState.COMPLETED, 2)

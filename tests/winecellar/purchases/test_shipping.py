@@ -18,7 +18,7 @@ from tests.helpers.cast import person, wine
 from tests.helpers.pages.forms import find_form, make_browser, open_form
 from tests.helpers.purchases.cast import alarms, buy, buyer, cancel_and_accept, check_books, state_of, stock, work
 from tests.helpers.purchases.operators import operator
-from tests.helpers.purchases.pages import read, signed_in
+from tests.helpers.purchases.pages import read, shipping_page, signed_in
 from tests.helpers.purchases.shipping import paid, ship
 from tests.helpers.purchases.webhooks import send
 from winecellar.cellars.models import Bottle
@@ -264,10 +264,23 @@ def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: P
     assert (Purchase.objects.get().arrived_at, Bottle.objects.count()) == (None, 0)
     assert find_form(question, "Yes, I have the bottles").send(alice).url == page
     assert alice.get(f"{page}/arrived").url == page, "Back does not ask again"
+    assert "If you haven’t sent the bottles" in shipping_page(Purchase.objects.get())
     assert Bottle.objects.update(note="Lovely" if has_note else "") == 1
     open_form(alice, page, "Undo").send(alice)
     assert (Purchase.objects.get().is_unshipped, Bottle.objects.count()) == (True, int(has_note))
     assert "Cancel order" in read(alice.get(page)).words
+
+
+def test_an_undone_arrival_asks_the_merchant_about_a_cancellation_once(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    order = {"buyer": purchase.buyer, "purchase_id": purchase.pk, "now": timezone.now()}
+    services.cancel_order(**order)
+    for _ in range(2):
+        services.confirm_arrival(is_sure=True, **order)
+        work()
+        services.undo_arrival(**order)
+        work()
+    assert sum("the buyer wants to cancel" in email.subject for email in mail.outbox) == 1
 
 
 def test_an_arrival_after_shipping_needs_no_question_and_stays(provider: PaymentServer) -> None:
