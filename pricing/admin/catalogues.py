@@ -142,7 +142,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
                 if accepted:
                     self.log_change(request, file, f"Accepted {file.rows:,} rows as normal.")
             if accepted:
-                self.message_user(request, labels.FILE_SIZE_ACCEPTED.format(merchant=file.merchant_id, rows=file.rows))
+                self.message_user(request, labels.FILE_SIZE_ACCEPTED.format(merchant=file.merchant, rows=file.rows))
             else:
                 self.message_user(request, labels.FILE_SIZE_NOT_ACCEPTED.format(name=file.name), messages.WARNING)
 

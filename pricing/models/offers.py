@@ -148,4 +148,4 @@ class HeldPrice(OfferDetails):
     def __str__(self) -> str:
         price = f"{self.native_currency} {self.native_price}" if self.native_currency else f"${self.price_usd}"
         after = f" after ${self.last_price_usd}" if self.last_price_usd is not None else ""
-        return f"{self.wine_id} at {self.merchant_id}: {price}{after}"
+        return f"{self.wine} at {self.merchant}: {price}{after}"

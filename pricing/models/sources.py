@@ -57,7 +57,9 @@ class PriceSource(models.Model):
     created_at = models.DateTimeField(db_default=Now(), editable=False)
     followed_at = models.DateTimeField(null=True, editable=False)
     stopped_at = models.DateTimeField(null=True, editable=False)
-    paused_at = models.DateTimeField(null=True, editable=False, help_text="It is not checked, and its offers stay.")
+    paused_at = models.DateTimeField(
+        null=True, editable=False, help_text="It is not checked, and its offers go offline after a week."
+    )
     every = models.DurationField("checked every", default=timedelta(days=1), db_default=timedelta(days=1))
     due_at = models.DateTimeField(
         null=True, editable=False, help_text="When the next check is due, or when a queued check times out."

@@ -141,7 +141,7 @@ def test_settling_a_held_price_needs_its_permission_and_is_logged(client, mercha
     act(staff(client, "view_heldprice"), HeldPrice, action, held)
     assert (HeldPrice.objects.count(), AnyOffer.objects.get().price_usd) == (1, 189)
     page = act(staff(client, "view_heldprice", "change_heldprice"), HeldPrice, action, held)
-    assert f"{action.capitalize()}{'d' if action == 'release' else 'ed'}" in page
+    assert f"{action.capitalize()}{'d' if action == 'release' else 'ed'} {wine} at {merchant.name}: $9" in page
     assert (HeldPrice.objects.count(), AnyOffer.objects.get().price_usd, len(published())) == (0, price, events)
     assert LogEntry.objects.count() == 1
     assert "already released or rejected" in act(client, HeldPrice, action, held)
