@@ -17,6 +17,7 @@ from django.urls import path
 from jobs.admin.base import QueueAdmin
 from jobs.conf import settings
 from jobs.dead_letters.selectors import username
+from jobs.dead_letters.store import write_audit
 from jobs.incidents import runbooks, selectors
 from jobs.incidents import store as incidents_store
 from jobs.lib import database
@@ -179,5 +180,13 @@ class BreakerAdmin(QueueAdmin):
                 continue
             with transaction.atomic():
                 circuit_breaker.close(breaker.name)
+                write_audit(
+                    by=str(request.user.pk),
+                    action="breaker-close",
+                    selection=f"circuit breaker {breaker.name}",
+                    ids=[],
+                    note="Closed manually.",
+                    details={},
+                )
                 self.log_change(request, breaker, "Closed manually.")
             self.message_user(request, f"The circuit breaker {breaker} is closed. Waiting messages are sent now.")

@@ -11,7 +11,7 @@ from django.db import transaction
 
 from jobs.dead_letters.store import write_audit
 from jobs.lib.logs import Logger
-from jobs.lib.time_format import read_time
+from jobs.lib.time_format import read_time, utc
 from jobs.scheduler import cron, store, task_runs
 from jobs.scheduler.job import Job, ProgressCallback, Run
 from jobs.scheduler.runner import RunResult, execute_run
@@ -46,7 +46,11 @@ def resume(*, job: str, by: str) -> bool:
 def run_now(*, job: Job, by: str, now: datetime) -> datetime | None:
     """Requests a run of the latest slot, even if it has run. Returns the slot, or None if it waits or runs already."""
     slot = cron.latest_slot(job.cron, now, job.zone_name)
-    requested = store.request_runs(job.name, [slot], by=by)
+    with transaction.atomic():
+        requested = store.request_runs(job.name, [slot], by=by)
+        if requested:
+            note = f"Requested the run of {utc(slot)}."
+            write_audit(by=by, action="job-run", selection=f"job {job.name}", ids=[], note=note, details={})
     log.info("job.run_requested", job=job.name, slot=slot.isoformat(), by=by)
     return slot if requested else None
 

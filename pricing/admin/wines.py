@@ -20,6 +20,7 @@ from django.utils.text import capfirst
 from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
+from jobs.dead_letters.store import write_audit
 from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.admin.editing import EditingAdmin
@@ -168,7 +169,11 @@ class WineAdmin(EditingAdmin):
         if not self.has_add_permission(request):
             raise PermissionDenied
         result = wine_tables.add_starter_wines(now=timezone.now())
-        self.message_user(request, f"Added {count_of(result.added, 'wine')}.")
+        summary = f"Added {count_of(result.added, 'wine')}."
+        if result.added:
+            by = str(request.user.pk)
+            write_audit(by=by, action="wines-add", selection="starter wines", ids=[], note=summary, details={})
+        self.message_user(request, summary)
         return redirect("wines")
 
     def save_model(self, request: HttpRequest, obj: Wine, form: forms.ModelForm, change: bool) -> None:  # type: ignore[type-arg]

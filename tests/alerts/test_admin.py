@@ -11,7 +11,7 @@ from django.utils import timezone
 from alerts.deliver.channels import services
 from alerts.deliver.email import suppressions
 from alerts.models import Channel, Suppression
-from jobs.models import Breaker
+from jobs.models import AuditEntry, Breaker
 from tests.helpers.cast import NOW, person, with_app
 from winecellar.accounts.models import User
 
@@ -94,6 +94,7 @@ def test_staff_with_the_permission_retry_an_unavailable_provider() -> None:
     answer = client.post("/admin/jobs/breaker/", retry, follow=True).content.decode()
     assert "The circuit breaker mail is closed." in answer
     assert Breaker.objects.get().opened_at is None
+    assert AuditEntry.objects.filter(action="breaker-close", selection="circuit breaker mail").exists()
     assert (
         "The circuit breaker mail is already closed."
         in client.post("/admin/jobs/breaker/", retry, follow=True).content.decode()

@@ -54,11 +54,12 @@ def subscribe_if_needed(run: Run, *, alert_currencies: ListCurrencies) -> None:
             subscribe(now=now)
 
 
-def decline(*, now: datetime) -> None:
+def decline(*, now: datetime) -> PriceSource:
     """Saves that the operator wants no downloads, in the same way as an ended subscription."""
     url = settings.EXCHANGE_RATES_URL
     ended = {"kind": PriceSource.Kind.RATES, "url": url, "followed_at": now, "stopped_at": now}
-    PriceSource.objects.update_or_create(address=url, defaults=ended)
+    source, _ = PriceSource.objects.update_or_create(address=url, defaults=ended)
+    return source
 
 
 def unsubscribe(*, now: datetime) -> list[RatesFile]:

@@ -95,7 +95,7 @@ def test_an_operator_pauses_resumes_and_runs_now_and_each_is_on_the_audit_log(ch
     assert (run.origin, run.asked_by) == ("by_hand", str(User.objects.get().pk))
     assert '<div class="readonly">charlie@winecellar.example' in charlie.get(change_url(JobRun, run.pk)).text
     audited = AuditEntry.objects.filter(selection="job nightly", by=run.asked_by).order_by("id")
-    assert [entry.action for entry in audited] == ["job-pause", "job-resume"]
+    assert [entry.action for entry in audited] == ["job-pause", "job-resume", "job-run"]
 
 
 @pytest.mark.slow

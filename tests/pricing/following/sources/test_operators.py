@@ -184,12 +184,13 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     client.post(url, {"act": "resume"})
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["18.00"]
+    client.post(url, {"act": "check"})
     client.post(url, {"act": "pause"})
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
     assert list(LogEntry.objects.order_by("pk").values_list("change_message", flat=True)) == [
-        *("Paused.", "Resumed.", "Paused.", "Stopped.")
+        *("Paused.", "Resumed.", "Requested a check.", "Paused.", "Stopped.")
     ]
 
 

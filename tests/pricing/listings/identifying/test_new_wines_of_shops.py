@@ -11,7 +11,7 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from jobs.models import LoggedMessage
+from jobs.models import AuditEntry, LoggedMessage
 from pricing.catalogues import wine_tables
 from pricing.following.sources.preview import describe
 from pricing.following.sources.selectors import with_status
@@ -235,6 +235,7 @@ def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -
     assert reverse("shop-add") in page
     shown = client.post(reverse("admin:pricing_wine_starter"), follow=True).content.decode()
     assert f"Added {Wine.objects.count()} wines." in shown
+    assert AuditEntry.objects.filter(action="wines-add").exists()
     assert "New wines appear here within a minute." in shown
     assert "There are no wines yet." not in shown
     project()
