@@ -63,6 +63,16 @@ def server(browser):
     page.close()
 
 
+def test_back_to_the_answer_of_a_form_fetches_a_page_and_sends_nothing(server):
+    page = server.page
+    for address in ("http://127.0.0.1/form", "http://127.0.0.1/form?next"):
+        page.locator("form").evaluate("(form, address) => form.action = address", address)
+        route, _ = server.click(page.get_by_role("button"))
+        with page.expect_event("load"):
+            route.fulfill(body=FORM, content_type="text/html", headers={"Cache-Control": "no-store"})
+    assert page.go_back().request.method == "GET"
+
+
 def test_a_double_click_adds_bottles_once_and_deletes_them_once(visit, site, collectors_cookies):
     page = visit(storage_state=collectors_cookies)
     server = SlowServer(page)

@@ -119,6 +119,9 @@ def test_marking_marks_what_was_shown_and_not_what_came_since(alice: User, as_al
 
 def test_marking_is_by_post_alone(as_alice: Client) -> None:
     assert as_alice.get("/notifications/read").status_code == 405
+    assert as_alice.get("/notifications/read").content == b""
+    in_browser = as_alice.get("/notifications/read", headers={"Accept": "text/html"})
+    assert in_browser.status_code == 405 and "This page has expired" in in_browser.text
 
 
 @pytest.mark.expensive
