@@ -206,6 +206,9 @@ class PurchaseAdmin(ReadOnlyAdmin):
         if not request.user.has_perm(action.permission):
             raise PermissionDenied
         action = _adapt(action, purchase)
+        if request.POST.get("button", action.label) != action.label:  # the same address now does something else
+            messages.warning(request, labels.CHANGED_MEANWHILE)
+            return redirect("admin:purchases_purchase_change", pk)
         cancels_sale = action.event is Event.COMPENSATE and purchase.is_bought
         form = (CancelSaleForm if cancels_sale else ReasonForm)(request.POST or None)
         if request.method == "POST" and form.is_valid():

@@ -251,6 +251,7 @@ ACTION_DONE = {
     Event.RESOLVE: "Purchase {reference} was marked as resolved.",
 }
 REFUND_MARKED = "The failed refund of purchase {reference} was marked as paid."
+CHANGED_MEANWHILE = "Nothing was saved, because this purchase changed while you had the page open."
 PAUSED_MEANWHILE = "This seller was paused while you had the page open, and stays paused: {reason}"
 BELOW_RESERVED = "{count} bottles are reserved for payments in progress. Enter at least this number."
 ONE_NEEDS_DECISION = "1 purchase needs a decision. It has been waiting for {age}."

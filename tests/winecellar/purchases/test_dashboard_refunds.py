@@ -160,3 +160,6 @@ def test_each_failed_partial_refund_waits_for_an_operator_even_if_it_was_only_pe
         form.send(charlie, note="By bank transfer")
         assert alarms() == {} and "didn’t reach" not in buyers_page(purchase)
     assert (state_of(purchase), subjects().count(FAILED)) == (PurchaseState.COMPLETED, 2)
+    services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+    form.send(charlie, note="In a tab that was still open")
+    assert Purchase.objects.get().awaits_cancellation, "it must not mark the order as shipped"
