@@ -64,12 +64,12 @@ def server(browser):
 
 
 def test_back_to_the_answer_of_a_form_fetches_a_page_and_sends_nothing(server):
-    page = server.page
+    page, answer = server.page, FORM.replace("<script>", '<script data-method="POST">')
     for address in ("http://127.0.0.1/form", "http://127.0.0.1/form?next"):
         page.locator("form").evaluate("(form, address) => form.action = address", address)
         route, _ = server.click(page.get_by_role("button"))
         with page.expect_event("load"):
-            route.fulfill(body=FORM, content_type="text/html", headers={"Cache-Control": "no-store"})
+            route.fulfill(body=answer, content_type="text/html", headers={"Cache-Control": "no-store"})
     assert page.go_back().request.method == "GET"
 
 
