@@ -1,4 +1,4 @@
-"""Reads what a merchant's page says of its last list: why it waits, its changes, and the rows without an offer."""
+"""Reads what a merchant's page says of its last list: its changes, and the rows without an offer."""
 
 from __future__ import annotations
 
@@ -6,12 +6,8 @@ from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from typing import Any, NamedTuple
 
-from django.conf import settings
 from django.db.models import Exists, OuterRef, Q, QuerySet
 
-from jobs.conf import settings as queue_settings
-from jobs.lib import database
-from jobs.models import Process
 from pricing.catalogues import changes
 from pricing.catalogues.problems import describe_unclear
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing
@@ -30,14 +26,6 @@ class ChangeGroup(NamedTuple):
     heading: str
     total: int
     wines: list[ChangedWine]
-
-
-def describe_missing_worker() -> str:
-    """Returns why a file that waits for a worker will wait in vain, or ""."""
-    heard_since = database.now() - queue_settings.WORKER_MISSING_AFTER
-    if Process.objects.filter(kind=Process.Kind.WORKER, beat_at__gte=heard_since).exists():
-        return ""
-    return labels.NO_WORKER.format(manage=settings.MANAGE_COMMAND)
 
 
 def list_changes(file: CatalogueFile) -> list[ChangeGroup]:

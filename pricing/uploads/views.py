@@ -15,6 +15,7 @@ from django.views.decorators.http import require_http_methods
 from pricing.catalogues import column_choices, missing_rows, report
 from pricing.following.sources import senders
 from pricing.following.sources.access import log_action, may_upload, operator_page
+from pricing.following.sources.selectors import describe_missing_worker
 from pricing.following.sources.views import CAN_SEE, PAGE_SIZE
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 from pricing.uploads import labels, previews, selectors, services
@@ -72,7 +73,7 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
     result = previews.load_result(file)
     problem = services.find_problem(file)
     if result is None or problem:
-        context = {"file": file, "problem": problem, "missing_worker": selectors.describe_missing_worker()}
+        context = {"file": file, "problem": problem, "missing_worker": describe_missing_worker()}
         return render(request, "uploads/reading.html", context)
 
     data = request.POST if is_sent else None
@@ -128,7 +129,7 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
         "offline_count": missing_rows.awaiting_answer().filter(merchant=merchant_id).count(),
     }
     if last and last.status == CatalogueFile.Status.UPLOADED:
-        context["missing_worker"] = selectors.describe_missing_worker()
+        context["missing_worker"] = describe_missing_worker()
     if imported:
         page = Paginator(selectors.select_without_offer(imported), PAGE_SIZE).get_page(request.GET.get("page"))
         rejected_count = imported.unread + imported.rejected

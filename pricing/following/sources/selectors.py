@@ -7,9 +7,13 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
 
+from django.conf import settings
 from django.db.models import Count, Exists, OuterRef, Q, QuerySet
 
+from jobs.conf import settings as queue_settings
+from jobs.lib import database
 from jobs.lib.database import fetch_tuples
+from jobs.models import Process
 from pricing import labels
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import is_importing
@@ -158,3 +162,11 @@ def open_questions(source: PriceSource) -> list[str]:
         if sheet.get("waits"):
             questions += sheet["questions"]
     return questions
+
+
+def describe_missing_worker() -> str:
+    """Returns why a price list that waits for a worker will wait in vain, or ""."""
+    heard_since = database.now() - queue_settings.WORKER_MISSING_AFTER
+    if Process.objects.filter(kind=Process.Kind.WORKER, beat_at__gte=heard_since).exists():
+        return ""
+    return labels.NO_WORKER.format(manage=settings.MANAGE_COMMAND)

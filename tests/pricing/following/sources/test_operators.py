@@ -157,6 +157,7 @@ def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: 
     staff(client, "add_pricesource", "change_pricesource")
     shop = open_shop("pages", count=0)
     url = client.post("/shops/add", {"address": shop.address}).url
+    assert "No worker is running" in client.get(url).text
     drain(SUBSCRIPTIONS)
     assert "There is no price list here." in client.get(url).text
     assert "Reading the shop" in client.post(url, {"act": "check"}, follow=True).text
