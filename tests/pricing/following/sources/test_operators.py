@@ -157,6 +157,7 @@ def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: 
     staff(client, "add_pricesource", "change_pricesource")
     shop = open_shop("pages", count=0)
     url = client.post("/shops/add", {"address": shop.address}).url
+    assert "No worker is running" in client.get(url).text
     drain(SUBSCRIPTIONS)
     assert "There is no price list here." in client.get(url).text
     assert "Reading the shop" in client.post(url, {"act": "check"}, follow=True).text
@@ -184,12 +185,13 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     client.post(url, {"act": "resume"})
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["18.00"]
+    client.post(url, {"act": "check"})
     client.post(url, {"act": "pause"})
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
     assert list(LogEntry.objects.order_by("pk").values_list("change_message", flat=True)) == [
-        *("Paused.", "Resumed.", "Paused.", "Stopped.")
+        *("Paused.", "Resumed.", "Requested a check.", "Paused.", "Stopped.")
     ]
 
 
