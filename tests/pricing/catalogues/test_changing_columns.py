@@ -1,8 +1,11 @@
 """A merchant's files are read as before until a person changes the columns, which takes back what was wrong."""
 
+from decimal import Decimal
+
 import pytest
 from django.urls import reverse
 
+from alerts import services
 from alerts.models import Alert
 from pricing.catalogues import report
 from pricing.catalogues.open_questions import find_open_questions, find_remedy
@@ -57,9 +60,7 @@ PLOTS = csv("Falk Riesling,2019,Hasenberg,70", "Falk Riesling,2019,Dellchen,60",
 
 
 @pytest.mark.expensive
-@pytest.mark.parametrize(
-    ("data", "kinds"), [(BRANDS, {"brand": ""}), (BOTTLES, {"bottles": "pack"}), (PLOTS, {"plot": ""})]
-)
+@pytest.mark.parametrize(("data", "kinds"), [(BRANDS, {"brand": ""}), (PLOTS, {"plot": ""})])
 def test_a_new_question_stops_no_merchant_and_changes_no_listing(shop, data, kinds):
     imported_by_older_release(shop, data, **kinds)
     before = offers(), set(Listing.objects.values_list("source_id", "wine"))
@@ -71,6 +72,34 @@ def test_a_new_question_stops_no_merchant_and_changes_no_listing(shop, data, kin
         [condition] = find_open_questions(at(24 * day))
         assert f"“{next(iter(kinds)).title()}”" in condition.summary
     assert find_remedy(condition.subject)[1] == reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+
+
+PRICES = csv("Falk Riesling,2019,20,20", "Hollin Barolo,2019,70,90", head="Name,Vintage,Price,Retail")
+
+
+@pytest.mark.parametrize(
+    ("data", "kinds", "agreed"),
+    [
+        pytest.param(PRICES, {"price": "price"}, [("Falk Riesling 2019", 20)], marks=pytest.mark.slow, id="price"),
+        pytest.param(BOTTLES, {"bottles": "pack"}, [], marks=pytest.mark.expensive, id="pack"),
+    ],
+)
+def test_offers_that_depend_on_a_question_lapse_and_return_without_news(shop, correct, data, kinds, agreed):
+    imported_by_older_release(shop, data, **kinds)
+    before = offers(), set(Listing.objects.values_list("source_id", "wine"))
+    barolo = Listing.objects.get(title="Hollin Barolo").wine
+    services.create_alert(
+        user=cast.person(), wine=barolo, alert_request=services.AlertRequest(target=Decimal(80)), now=at(1)
+    )
+    [subject] = subjects()
+    for day in (1, 2):
+        file = taken(shop, data, hours=24 * day, absent="withdraw")
+        assert (file.status, offers()) == ("done", agreed)
+        assert not AnyOffer.objects.filter(withdrawn_at__isnull=False, lapsed_at=None).exists()
+        assert (len(list(find_open_questions(at(24 * day)))), subjects()) == (1, [subject])
+    correct(file, {})
+    assert (offers(), set(Listing.objects.values_list("source_id", "wine"))) == before
+    assert subjects() == [subject]
 
 
 @pytest.mark.expensive

@@ -14,7 +14,9 @@ from operator import itemgetter
 from pricing import labels
 from pricing.catalogues.readers.building.case_examples import CaseExamples
 from pricing.catalogues.readers.building.full_names import FullNames
+from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.catalogues.readers.building.lookalikes import Lookalikes
+from pricing.catalogues.readers.building.other_offers import is_other_offer
 from pricing.catalogues.readers.building.remarks import apply_remarks
 from pricing.catalogues.readers.building.unclear_cases import CaseRows, is_unit_chosen
 from pricing.catalogues.readers.building.unclear_sales import check_sale
@@ -79,7 +81,7 @@ class RowBuilder:
 
     def __init__(self, sheet: Sheet, layout: Layout, settings: FileSettings, now: datetime) -> None:
         assert layout.price is not None
-        self.sheet, self.layout, self.now = sheet, layout, now
+        self.sheet, self.layout, self.settings, self.now = sheet, layout, settings, now
         self.places = places = layout.places
         self.price = layout.price
         self.copied = [(name, places[name]) for name in RawRow._fields if name in places and name not in DERIVED]
@@ -139,6 +141,7 @@ class RowBuilder:
             self.sections.add(title_column.name)  # “Red wines, Vintage, Price”
         self.headings = 0
         self.doubted: list[tuple[Column, Callable[[str], bool]]] = []
+        self.other_readings: list[tuple[Column, RowBuilder]] = []
         self._enter(layout.context)
 
     @property
@@ -162,13 +165,20 @@ class RowBuilder:
         if column.kind in ("", ColumnKind.CATEGORY):
             self.doubted.append((column, doubts))
 
+    def hold_other_offers(self, column: Column, other: Layout) -> None:
+        """Lets the rows wait that get another offer if the question about the column is answered with that layout."""
+        known = (self.layout, *(reading.layout for _, reading in self.other_readings))
+        if other.price is None:
+            self.doubted.append((column, bool))
+        elif other.is_price_list and all(other.places != layout.places for layout in known):
+            self.other_readings.append((column, type(self)(self.sheet, other, self.settings, self.now)))
+
     def rows(self) -> Rows:
         above, lacks_line_break = "", self.sheet.lacks_line_break
         for row in self.sheet.rows:
             line, cells, heading, missing, error = row
             if heading and not self._is_product(row):
-                self.sections.add(heading)
-                self.names.add_heading(row)
+                self._add_heading(row)
                 self.headings += 1
                 continue
             if self.sections.new:
@@ -179,6 +189,8 @@ class RowBuilder:
             above = cells[-1]
             cells.append("")
             built = self.convert(cells, line)
+            if self.other_readings and isinstance(built, RawRow):
+                built = self._check_other_readings(built, cells)
             if cells[self.sale_place] and isinstance(built, RawRow) and built.price != cells[self.price.place]:
                 built = check_sale(built, self.sale_column, self.usual_currency)
             if self.has_remarks and isinstance(built, RawRow):
@@ -260,6 +272,12 @@ class RowBuilder:
         has_next = 0 < place < len(self.layout.columns) and isinstance(self.sheet, ScannedSheet)
         return place if has_next else EMPTY
 
+    def _add_heading(self, row: Row) -> None:
+        self.sections.add(row.heading)
+        self.names.add_heading(row)
+        for _, reading in self.other_readings:
+            reading._add_heading(row)
+
     def _enter(self, context: sections.Context) -> None:
         """Begins a section, and prepares the fields that all its rows start with."""
         self.context = context
@@ -274,6 +292,17 @@ class RowBuilder:
         self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
         if ColumnKind.COLOUR not in self.places:
             self.defaults["category"] = context.colour
+
+    def _check_other_readings(self, row: RawRow, cells: list[str]) -> RawRow:
+        for column, reading in self.other_readings:
+            if reading.sections.new:
+                reading._enter(reading.sections.enter())
+            if not is_other_offer(row, reading.convert(cells, row.line)):
+                continue
+            if row.unclear and read_details(row).unclear:  # it waits already, and keeps its reason
+                return row
+            return row._replace(unclear=labels.OFFER_IN_QUESTION.format(column=column.title[:60]))
+        return row
 
     def _check_doubted(self, row: RawRow, cells: list[str]) -> RawRow:
         for column, doubts in self.doubted:

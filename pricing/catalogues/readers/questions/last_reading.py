@@ -1,7 +1,8 @@
 """Keeps a merchant's files read as its last one was, until a person has answered what we now ask about them. Pure.
 
-So neither a new release nor a new doubt stops prices that arrive today, or gives its listings other IDs. And a
-column that says which wine a row is keeps counting when other rows come or go, although we guess it from all its cells.
+So neither a new release nor a new doubt gives its listings other IDs, or stops the prices that no answer would change.
+And a column that says which wine a row is keeps counting when other rows come or go, although we guess it from all its
+cells.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import Any, NamedTuple
 from pricing.catalogues.readers.columns.kinds import NAME_DETAILS, PRICE_KINDS, PRODUCER_KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.columns.layout import Layout, column_keys
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.questions.about_columns import Question
+from pricing.catalogues.readers.questions.about_columns import Answer, Question
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.sheets import Sheet
 
@@ -93,6 +94,12 @@ class LastReading:
             elif place in questioned or (last.kind != column.kind and must_stay):
                 kept[place] = last.kind
         return kept
+
+
+def apply_answer(kept: Mapping[int, str], answer: Answer) -> dict[int, str]:
+    """Returns the kinds that columns would have in spite of our guess, after this answer."""
+    taken = set(answer.values())
+    return {place: "" if kind in taken else kind for place, kind in kept.items()} | dict(answer)
 
 
 def _read_columns(sheet: Mapping[str, Any]) -> dict[str, _LastColumn]:

@@ -15,7 +15,7 @@ from pricing.catalogues.readers.columns.kinds import LABELS, NOT_THE_PRICE
 from pricing.catalogues.readers.columns.layout import MAX_LISTED, Layout
 from pricing.catalogues.readers.columns.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.questions.about_columns import Question, give_examples
+from pricing.catalogues.readers.questions.about_columns import Question, give_examples, list_price_answers
 from pricing.catalogues.readers.questions.unknown_numbers import MAX_PRICE_FACTOR, may_be_lower_price
 from pricing.money.currency_marks import currencies_of
 from pricing.names.bottle_sizes import has_unknown_size
@@ -57,7 +57,8 @@ def ask_about_tie(layout: Layout) -> Question | None:
 def _ask_which_price(price: Column, rivals: Sequence[Column]) -> Question:
     titles = " or ".join(f"“{column.title}”" for column in (price, *rivals[:MAX_LISTED]))
     text = f"Which column is the price that customers pay: {titles}?"
-    return Question(price.place, text, is_about_reading=True, rivals=tuple(column.place for column in rivals))
+    places = tuple(column.place for column in rivals)
+    return Question(price.place, text, is_about_reading=True, rivals=places, answers=list_price_answers(price, rivals))
 
 
 def ask_about_lower_prices(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
@@ -75,7 +76,8 @@ def ask_about_lower_prices(sheet: ScannedSheet, layout: Layout, settings: FileSe
         if may_be_lower_price(column, price, sheet):
             question = f"Is “{column.title}” a lower price that customers pay?"
             advice = f"If so, choose “{LABELS[ColumnKind.SALE_PRICE]}”."
-            yield Question(column.place, f"{question} {give_examples(sheet.values(column.place))} {advice}")
+            text = f"{question} {give_examples(sheet.values(column.place))} {advice}"
+            yield Question(column.place, text, answers=({column.place: ColumnKind.SALE_PRICE},))
 
 
 def ask_about_name(sheet: ScannedSheet, layout: Layout) -> Iterator[Question]:

@@ -19,6 +19,7 @@ from pricing.tables.headers import CASE, PER, read_name
 from pricing.tables.kinds import SIZE, is_amount, split_names
 from pricing.text import fold
 
+CASES, TAX_STATUS = "cases", "tax"  # topics
 YES_FLAGS, NO_FLAGS = YES | {"1"}, NO | {"0"}
 MAX_OTHER_UNITS = 5  # a column with more different texts beside “Case” has notes, not units such as “Each”
 # Words in names.
@@ -43,13 +44,13 @@ def find_topic(column: Column, cells: list[str], layout: Layout, settings: FileS
     if _may_give_size(column, cells, layout):
         return "the bottle size"
     if _may_give_cases(column, cells, layout):
-        return "cases"
+        return CASES
     if _may_give_stock(column, cells, layout):
         return "stock"
     if _may_give_colour(column, cells, layout):
         return "the colour"
     if _may_say_if_tax_is_included(column, cells, layout, settings):
-        return "tax"
+        return TAX_STATUS
     return ""
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.small_lists import ASKS as OPEN_QUESTION
 from tests.helpers.catalogues.small_lists import (
     case,
     cases,
@@ -122,3 +123,28 @@ def test_a_price_that_we_would_now_doubt_stays_the_price_and_gets_one_question()
     taken = read(data, last_sheets=[last])
     assert ([row.price for row in taken.raw], taken.questions) == (["70"], ["Is “Trade price” the price?"])
     assert not taken.sheets[0].waits
+
+
+BOTTLE, WAITS = "70 for 750 ml", "waits: question"
+
+
+@cases(
+    case("another price", with_columns("Retail: 70.00; 80; "), BOTTLE, WAITS, WAITS),
+    case("a tie", with_columns("Trade price: 70; 50", header="Wine;Shop price"), BOTTLE, WAITS, shop_price="price"),
+    case("a sale under both prices", with_columns("Retail: 80; 80", "Sale price: 60; "), "60 for 750 ml", WAITS),
+    case("a lower price", with_columns("Promo: 70; ; 50"), BOTTLE, BOTTLE, WAITS),
+    case("a price by its cells", "Wine;Xy | Barolo 2019;70.50 | Rioja 2019;14.50", WAITS, WAITS),
+    case("another size", with_columns("Size: 75cl; 75cl", "Format: 750ml; 150cl"), BOTTLE, WAITS),
+    case("a size that was unused", with_columns("Size: 75cl; 150cl"), BOTTLE, WAITS, size=""),
+    case("a vintage that was unused", with_columns("Vintage: 1990; 2019"), BOTTLE, WAITS, vintage=""),
+    case("another vintage", with_columns("Our vintage: 1990; 1991", "Label vintage: 1990; 2019"), BOTTLE, WAITS),
+    case("stock or pack", with_columns("Bottles: 1; 6; 12"), BOTTLE, WAITS, WAITS, bottles=""),
+    case("cases", with_columns("Supplied: Bottle; Case"), BOTTLE, WAITS),
+    case("tax", with_columns("VAT note: included; extra"), BOTTLE, WAITS),
+    case("only the name", PRODUCERS, BOTTLE, BOTTLE, producer=""),
+)
+def test_a_row_waits_if_the_answer_could_change_its_price_size_or_vintage(data, settings, expected):
+    [last] = read_sheets(data, chosen_columns=choose(**settings))
+    for column in last["columns"]:
+        column["is_clear"] = False
+    assert read_offers(data, last_sheets=[last]) == [*expected, OPEN_QUESTION]

@@ -102,8 +102,8 @@ def test_the_examples_of_a_file_that_waits_show_how_we_would_read_its_rows():
 
 @cases(
     case("stock", with_columns("Esist: 12; 0"), "70 for 750 ml", "waits: question"),
-    case("vintage", without_years("Vintage Code", 2016, 2019, 2020), *["70 for 750 ml"] * 3),
-    case("price", with_columns("Promo: 45; 50"), *["70 for 750 ml"] * 2),
+    case("vintage", without_years("Vintage Code", 2016, 2019, 2020), *["waits: question"] * 3),
+    case("price", with_columns("Promo: 45; 50"), *["waits: question"] * 2),
 )
 def test_these_questions_stop_a_new_list_but_no_known_one(data, settings, expected):
     last_sheets = read_sheets(data)
