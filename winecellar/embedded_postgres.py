@@ -19,7 +19,6 @@ import os
 import pwd
 import shlex
 import shutil
-import stat
 import subprocess
 import sys
 import tempfile
@@ -34,6 +33,7 @@ from urllib.parse import quote
 import platformdirs
 
 from winecellar.config import shell
+from winecellar.folder_access import let_pass
 from winecellar.postgres_processes import has_server_processes, is_server_process
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -300,8 +300,7 @@ class Cluster:
             return
         for path in (folder, self.bin):
             for parent in path.parents:
-                if not parent.stat().st_mode & stat.S_IXOTH:
-                    parent.chmod(parent.stat().st_mode | stat.S_IXOTH)
+                let_pass(parent, user)
         os.chown(folder, user.pw_uid, user.pw_gid)
 
 

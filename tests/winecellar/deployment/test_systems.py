@@ -1,8 +1,13 @@
 """The site on other systems than Linux. tests/jobs/processes/test_without_fork.py runs its programs as on macOS."""
 
+import errno
+import os
+import pwd
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
+from unittest.mock import Mock
 
 import psycopg
 import pytest
@@ -55,6 +60,28 @@ def test_the_embedded_postgres_ignores_the_variables_of_another_server(monkeypat
                 session.execute("CREATE TABLE written ()")
         finally:
             cluster.stop("immediate")
+
+
+def can_pass(folder: Path, user: pwd.struct_passwd) -> bool:
+    command = ["/bin/sh", "-c", 'cd "$0"', folder]
+    return not subprocess.run(command, user=user.pw_uid, group=user.pw_gid, extra_groups=[], check=False).returncode
+
+
+@pytest.mark.parametrize("has_acls", [True, False])
+def test_root_opens_a_private_folder_only_to_the_user_of_postgres(
+    monkeypatch: pytest.MonkeyPatch, has_acls: bool
+) -> None:
+    if not has_acls:
+        monkeypatch.setattr(os, "setxattr", Mock(side_effect=OSError(errno.ENOTSUP, "")), raising=False)
+    with tempfile.TemporaryDirectory() as name:
+        home = Path(name)
+        for _ in range(2):
+            home.chmod(0o700)
+            embedded_postgres.Cluster()._prepare_for_other_user(home / "data")
+            assert home.stat().st_mode & 0o067 == 0
+            if user := embedded_postgres._server_user():
+                assert can_pass(home / "data", user)
+                assert not can_pass(home, pwd.getpwnam("daemon"))
 
 
 def test_on_windows_a_command_points_to_wsl() -> None:
