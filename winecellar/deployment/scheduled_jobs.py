@@ -13,6 +13,7 @@ from jobs.models import JobRun
 from jobs.scheduler.job import Run
 from pricing.models import Wine
 from winecellar.accounts.models import User
+from winecellar.deployment.backups import erasure_file
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.restoring import BACKUP_JOB
 from winecellar.deployment.backups.saving import save_backup
@@ -23,8 +24,10 @@ PROGRESS_SECONDS = 10
 
 
 def back_up(run: Run) -> None:
+    oldest = database.now() - settings.ERASURE_RETENTION
     with run.fenced():
-        Erasure.objects.filter(erased_at__lt=database.now() - settings.ERASURE_RETENTION).delete()
+        Erasure.objects.filter(erased_at__lt=oldest).delete()
+    erasure_file.delete_old(before=oldest)
     # An empty site may be waiting for a restore, which must not find a backup of it as the newest.
     if not settings.NIGHTLY_BACKUP or not (User.objects.only("pk").exists() or Wine.objects.exists()):
         return

@@ -20,8 +20,10 @@ from jobs.models import JobRun
 from tests.helpers.cast import person
 from tests.helpers.deployment.doctor import assert_names
 from tests.helpers.deployment.roles import As
+from winecellar.accounts.models import User
+from winecellar.accounts.personal_data import erase_account
 from winecellar.deployment import scheduled_jobs
-from winecellar.deployment.backups import folder, programs, saving
+from winecellar.deployment.backups import erasures, folder, programs, saving
 from winecellar.deployment.backups.archive import open_archive
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.database_roles import Role
@@ -104,6 +106,30 @@ def test_the_job_deletes_old_records_of_erasures(settings: Any) -> None:
         Erasure.objects.create(number=number, joined_at=NOW, erased_at=timezone.now() - age)
     scheduled_jobs.back_up(MagicMock())
     assert [row.number for row in Erasure.objects.all()] == [0]
+
+
+@pytest.mark.django_db
+def test_erasures_are_known_beside_the_backups_after_the_database_is_lost(
+    settings: Any, django_capture_on_commit_callbacks: Any
+) -> None:
+    erased, _ = person("alice"), person("bob")
+    in_backup = User.objects.get(pk=erased.pk)
+    with django_capture_on_commit_callbacks(execute=True):
+        erase_account(user=erased)
+    Erasure.objects.all().delete()
+    User.objects.bulk_create([in_backup])
+    lost = erasures.KnownErasures([], set(), None)
+
+    def restore(saved_at: datetime) -> list[User]:
+        return erasures.deactivate_returned_accounts(erasures.add_saved(lost, saved_at=saved_at))
+
+    assert restore(timezone.now() + timedelta(hours=1)) == [], "a later backup has it only if an operator has kept it"
+    settings.NIGHTLY_BACKUP = False
+    scheduled_jobs.back_up(MagicMock())
+    assert restore(timezone.now() - timedelta(hours=1)) == [in_backup]
+    settings.ERASURE_RETENTION = timedelta(0)
+    scheduled_jobs.back_up(MagicMock())
+    assert restore(timezone.now() - timedelta(hours=1)) == []
 
 
 @pytest.mark.django_db

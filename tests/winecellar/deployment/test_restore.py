@@ -292,6 +292,10 @@ def test_the_printed_command_repeats_the_erasures(site: Site) -> None:
     site.run("erase_accounts", "--restored-to", time, *numbers.split())
     assert site.ask("SELECT email FROM accounts_user") == [("b@cellar.example",)]
 
+    site.ask("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+    assert f"{first}: a@cellar.example" in site.run("restore", "--no-input"), "also after the database was lost"
+    assert site.ask("SELECT email FROM accounts_user WHERE is_active") == [("b@cellar.example",)]
+
 
 @pytest.mark.expensive
 @pytest.mark.django_db

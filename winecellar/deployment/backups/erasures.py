@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from django.db import Error, transaction
@@ -12,6 +12,7 @@ from django.db.models.functions import Concat
 
 from jobs.lib import database
 from winecellar.accounts.models import Session, User
+from winecellar.deployment.backups import erasure_file
 from winecellar.deployment.models import Erasure
 
 
@@ -26,12 +27,16 @@ class KnownErasures:
     undone: set[tuple[int, datetime]]
     since: datetime | None
 
+    def has_all_since(self, time: datetime) -> bool:
+        return self.since is not None and self.since <= time
+
 
 def record_erasure(*, user_id: int, email: str) -> None:
     """Runs in the transaction that erases an account."""
     joined = User.objects.filter(pk=user_id).values_list("joined_at", flat=True)
     rows = [Erasure(number=user_id, joined_at=joined_at, erased_at=database.now()) for joined_at in joined]
     Erasure.objects.bulk_create(rows, ignore_conflicts=True)
+    transaction.on_commit(lambda: erasure_file.add(rows))
 
 
 def select_people() -> QuerySet[User]:
@@ -46,6 +51,14 @@ def read_erasures() -> KnownErasures:
         return KnownErasures(list(Erasure.objects.all()), undone, first.applied if first else None)
     except Error:
         return KnownErasures([], set(), None)
+
+
+def add_saved(known: KnownErasures, *, saved_at: datetime) -> KnownErasures:
+    """Adds the erasures since a backup from the file beside it, if the replaced database cannot know them all."""
+    if known.has_all_since(saved_at):
+        return known
+    later = [each for each in erasure_file.read() if each.erased_at > saved_at]
+    return replace(known, rows=[*known.rows, *later])
 
 
 @transaction.atomic

@@ -58,7 +58,7 @@ class Command(BackupCommand):
             self._warn_of_publications()
             if not no_input:
                 _confirm()
-            known = erasures.read_erasures()
+            known = erasures.add_saved(erasures.read_erasures(), saved_at=archive.saved_at)
             replaced = differences.read_replaced_records(archive.saved_at)
             access = ended_access.read_replaced(archive.saved_at)
             if inventory.tables and not no_safety_copy:
@@ -124,10 +124,11 @@ class Command(BackupCommand):
             self.say("Repeat the erasure:")
             self.say(f"  {manage} erase_accounts --restored-to '{database.now():%Y-%m-%d %H:%M:%S}' {numbers}")
             self.say("To keep an account instead, leave out its number, and tick “Active” under People in the admin.")
-        if known.since is None or known.since > archive.saved_at:
+        if not known.has_all_since(archive.saved_at):
             self.say(
-                f"The replaced database did not know all erasures since {utc(archive.saved_at)}. Find them in the log"
-                " and repeat them: docs/runbooks/gdpr-erasure.md."
+                f"The replaced database did not know all erasures since {utc(archive.saved_at)}. Those noted in"
+                " BACKUP_FOLDER are taken into account. Find any others in the log and repeat them:"
+                " docs/runbooks/gdpr-erasure.md."
             )
         elif not returned:
             self.say("There are no erasures to repeat.")
