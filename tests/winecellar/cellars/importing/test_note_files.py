@@ -12,6 +12,7 @@ from tests.helpers.cellars import exports
 from tests.helpers.cellars.cast import bottle, cellar
 from tests.helpers.cellars.exports import CONSUMED, NOTES, inventory, read, tabs
 from tests.helpers.cellars.household import cast as pages
+from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.export import describe_note, export_cellar
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
@@ -208,6 +209,23 @@ def test_undoing_the_bottles_keeps_the_notes_that_joined_them(db: None, notes_fi
     assert diary() == [(False, 93, "Superb & long")]
     assert counts(bring(tabs(NOTES, {}))) == (0, 1, 0)
     assert (undo(imports[files[0]]), diary()) == (0, [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_erased", [True, False])
+def test_imports_keep_no_words_that_a_former_member_has_deleted(db: None, is_erased: bool) -> None:
+    bob = pages.member("bob")
+    bottles, notes = bring(DRUNK, "bob"), bring(tabs(NOTES, {}), "bob")
+    Consumption.objects.update(note="")
+    if is_erased:
+        erase_account(user=person("bob"))
+    else:
+        pages.post(bob, "/cellar/household/leave")
+    stored = str(list(Import.objects.values()))
+    assert ("Superb" in stored, "With Anna" in stored) == (False, False)
+    undo(bottles)
+    undo(notes)
+    assert list(cellar_of().entries.values_list("rating", "note")) == [(93, "")]
 
 
 @pytest.mark.slow
