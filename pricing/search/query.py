@@ -16,12 +16,13 @@ from django.utils import timezone
 
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import display_currency
+from pricing.models import Merchant
 from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import keywords, news, pages
 from pricing.search.closest import CloseWine, find_closest, one_per_family
 from pricing.search.explanation import explain
-from pricing.search.index import has_colour_sql
+from pricing.search.index import OFFERS_WHERE, dollar_values, has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
@@ -36,6 +37,10 @@ FEW_RESULTS = 10  # fewer are followed by similar wines, up to this number
 
 SOLD_BY = f"""
 wine_id IN (SELECT wine_id FROM {SHOP_OFFERS} offer WHERE merchant_name ILIKE %(shop)s AND withdrawn_at IS NULL)
+"""  # noqa: S608  (constants)
+DELIVERED_OFFERS = OFFERS_WHERE.format(condition="merchant_id <> ALL (%(undelivering)s)")
+IS_DELIVERED_CHEAPLY = f"""
+(SELECT best_usd FROM (SELECT wine_id) given, {DELIVERED_OFFERS}) <= %(high)s
 """  # noqa: S608  (constants)
 NARROWING = {TermRole.VINTAGE, TermRole.SIZE, TermRole.CODE}
 
@@ -99,7 +104,10 @@ class SearchResults:
 
 
 def find(query: Query, *, after: str = "") -> SearchResults:
-    """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25."""
+    """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25.
+
+    A highest price adds up to 2 queries to each search for a reader with a country.
+    """
     limit, search = _read(query.text)
     if limit:
         results = _find_best(_apply_limit(query, limit), search, after)
@@ -305,4 +313,17 @@ def _conditions(query: Query, search: ParsedSearch) -> tuple[dict[str, str], dic
     if query.only:
         possible["since"] = (news.FILTERS[query.only].condition, timezone.now() - WEEK)
     conditions = {name: sql for name, (sql, value) in possible.items() if value is not None}
-    return conditions, {name: possible[name][1] for name in conditions}
+    values = {name: possible[name][1] for name in conditions}
+    if query.high is not None and (undelivering := _list_undelivering_shops()):
+        conditions["delivered"] = IS_DELIVERED_CHEAPLY  # the indexed price may be that of one of them
+        values |= {"undelivering": undelivering, "dollars": dollar_values()}
+    return conditions, values
+
+
+def _list_undelivering_shops() -> list[str]:
+    """Returns the IDs of the merchants that are known not to deliver to the reader."""
+    country = display_currency.current_reader().country
+    if not country:
+        return []
+    restricted = Merchant.objects.exclude(delivers_to=[])
+    return list(restricted.exclude(delivers_to__contains=[country]).values_list("pk", flat=True))

@@ -55,6 +55,26 @@ def test_the_lowest_price_is_that_of_a_shop_that_delivers_to_me():
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
+def test_a_price_limit_is_met_by_a_shop_that_delivers_to_me():
+    sell("c", {"Lestage 2018": 120})
+    run_pending()
+    Merchant.objects.filter(pk="mch_b").update(delivers_to=["FR"])
+    Merchant.objects.filter(pk="mch_c").update(delivers_to=["FR", "US"])
+
+    def find_vintages(time_zone, search):
+        client = Client()
+        client.cookies["winecellar-timezone"] = time_zone
+        return [row.wine.vintage for row in listed_in(client.get("/wines", {"q": search}))]
+
+    assert find_vintages("America/New_York", "under 50 USD") == []
+    assert find_vintages("America/New_York", "chateau lestage under 95 USD") == [2015]
+    assert find_vintages("America/New_York", "chateau lestage unheard under 95 USD") == [2015]
+    assert find_vintages("America/New_York", "chateau lestage 2018 under 125 USD") == [2018]
+    assert find_vintages("Europe/Paris", "under 50 USD") == [2020]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lestage")
 def test_a_wine_is_suggested_once():
     first, second = Client().get("/wines/suggestions", {"q": "lesta"}).json()["wines"]
     url = f"/wines/{wine_of('Lestage 2018').pk}?any_vintage=yes"
