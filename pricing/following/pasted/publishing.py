@@ -176,7 +176,8 @@ def _add_private_copy(wine: Wine) -> Wine:
 
 def _check_listing(merchant: Merchant, price: ListedPrice, now: datetime) -> None:
     """Refuses what is not surely a wine, and a price that is far from those of all other shops."""
-    [found] = identify.Identifier(merchant, now=now).identify([identify.item_of_price(price)])
+    item = identify.item_of_price(price)._replace(price=None)  # or a price that is far off would make it another wine
+    [found] = identify.Identifier(merchant, now=now).identify([item])
     if found.wine is None:
         raise _StaysPrivateError
     if price.price and (offers := load_offers([found.wine.id]).in_stock(Shopper(), found.wine.id)):
