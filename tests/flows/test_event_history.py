@@ -74,7 +74,7 @@ def test_the_page_shows_merchant_raw_body_consumers_decision_and_email(emailed: 
         assert words in text, words
     assert "alice@" not in text, "whose alert it is does not belong here"
     assert re.search(r"price-history\s*<span[^>]*>acknowledged", text)
-    assert "<script" not in re.sub(r'<script src="[^"]*"( defer)? ?></script>', "", text)
+    assert "<script" not in re.sub(r'<script src="[^"]*"( data-method="GET")?( defer)? ?></script>', "", text)
 
 
 @pytest.mark.slow
