@@ -1,6 +1,6 @@
 """A column of counts is the stock, the bottles in a case, or what the price is for."""
 
-from tests.helpers.catalogues.small_lists import ASKS, UNUSED, case, cases, read_last_column, with_columns
+from tests.helpers.catalogues.small_lists import ASKS, UNUSED, case, cases, read_last_column, read_offers, with_columns
 
 
 @cases(
@@ -64,3 +64,13 @@ def test_the_other_columns_tell_stock_from_pack(data, settings, expected):
 )
 def test_a_column_of_units_says_what_the_price_is_for_only_by_its_cells(data, settings, expected):
     assert read_last_column(data, **settings) == expected
+
+
+@cases(
+    case("a quantity", with_columns("Qty: 6 OWC"), "waits: bottle or case", ASKS),
+    case("an availability", with_columns("Available: 12 OHK"), "waits: bottle or case", ASKS),
+    case("other cases", with_columns("Qty: 6 cases"), "70 for 750 ml"),
+    case("surely the stock", with_columns("Stock: 6 OWC"), "70 for 750 ml"),
+)
+def test_a_number_before_an_original_case_may_count_its_bottles(data, settings, expected):
+    assert read_offers(data, **settings) == expected
