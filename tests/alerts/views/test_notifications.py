@@ -250,7 +250,11 @@ def test_each_button_does_what_it_says(alice: User, as_alice: Client) -> None:
     assert mine.off_at is None
     as_alice.post(f"{SETTINGS}/channels/{mine.pk}/remove")
     assert not Channel.objects.exists()
-    assert as_alice.post(f"{SETTINGS}/channels/{mine.pk}/test").status_code == 404
+    for action in ("remove", "test"):  # in a second tab
+        answer = as_alice.post(f"{SETTINGS}/channels/{mine.pk}/{action}", follow=True)
+        assert answer.redirect_chain == [(SETTINGS, 302)]
+        assert "This channel was already removed." in answer.content.decode()
+    assert not ChannelDelivery.objects.exists()
 
 
 def test_another_persons_channel_is_404_and_so_is_an_odd_action(alice: User, as_alice: Client) -> None:
