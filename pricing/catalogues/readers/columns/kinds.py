@@ -18,7 +18,6 @@ from pricing.names.name_details import NameDetail
 from pricing.names.stated_terms import NO_TERMS, split_terms
 from pricing.tables import kinds
 from pricing.tables.columns import Kind, most
-from pricing.tables.headers import ORIGINAL_CASE
 from pricing.tables.kinds import split_names
 
 ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
@@ -61,11 +60,6 @@ VINEYARDS = tuple(name for name in kinds.VINEYARD.names if name not in RANKS)
 def _is_terms(cell: str) -> bool:
     terms, rest = split_terms(cell)
     return terms != NO_TERMS and not re.search(r"\w", rest)
-
-
-def _is_only_stock(cell: str) -> bool:
-    """Returns False for “6 OWC”, which may also be one case of six bottles."""
-    return is_stock(cell) and not re.search(ORIGINAL_CASE, cell, re.IGNORECASE)
 
 
 def _changes_stock(words: str) -> bool:
@@ -162,7 +156,7 @@ KINDS: tuple[Kind, ...] = (
             disponibile, op voorraad, leverbaar, lagerstatus, i lager, pa lager, saatavuus"""
         ),
         split_names("availab, avail, verfugbar, lieferbar, dispo, beschikbaar, tillganglig, tilgjengelig"),
-        _is_only_stock,
+        is_stock,
         by_cells=True,
         unless=NOT_STOCK + ABOUT_STOCK + PHOTOS,
         proves=lambda cells: most(cells, is_stock_word),
@@ -171,7 +165,7 @@ KINDS: tuple[Kind, ...] = (
     replace(
         kinds.STOCK,
         key=ColumnKind.QUANTITY,
-        fits=_is_only_stock,
+        fits=is_stock,
         unless=NOT_STOCK
         + ABOUT_STOCK
         + PHOTOS
