@@ -125,6 +125,7 @@ def test_a_link_creates_one_account_also_before_anybody_has_joined() -> None:
     path = link()
     at_once(4, lambda number: Client().post(path, NORA | {"email": f"nora{number}@winecellar.example"}))
     assert "Someone has already signed up with this link." in post(Client(), path, **NORA)
+    assert "or you mistyped your address, ask for a new link." in get(Client(), path)
     assert User.objects.filter(email__startswith="nora").count() == 1
 
 
