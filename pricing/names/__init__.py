@@ -14,7 +14,6 @@ docs/operating/matching-limits.md has the known mistakes that can give a false p
   Syrah (case of 6)” gets no offer.
 - A grape in a column counts like a grape in the title. So “Shafer Relentless” with the grape Syrah and another shop's
   “Shafer Relentless” are two wines, and likely duplicates.
-- “Sichel Le Margaux” and “Sichel Margaux” are two wines, since estates name their lesser wines in the first way.
 - A listing that gets a new ID and other words at once is matched like a new one.
 - A year with two digits is a vintage only after an apostrophe, from `'70` to `'29`.
 - A Champagne that always has a vintage is shown as NV if a shop leaves out the year and our list lacks its name.

@@ -56,21 +56,10 @@ _Table = dict[str, list[_TableEntry]]  # by their first word
 def find_names(text: str, table: OriginTable) -> tuple[Namesakes, ...]:
     """Returns the possible origins of each name that the table has, from left to right."""
     words, entries = _spell(text), _load(table)
-    if entries.keys().isdisjoint(words):
-        return ()
-    return tuple(namesakes for _, namesakes in _find(words, entries))
+    return () if entries.keys().isdisjoint(words) else tuple(_find(words, entries))
 
 
-def has_other_names(text: str, table: OriginTable) -> bool:
-    """Returns whether a text has more than the table's names, numbers, and words of many wines, such as “Cuvée”."""
-    words = _spell(text)
-    known = {place for places, _ in _find(words, _load(table)) for place in places}
-    others = [word for place, word in enumerate(words) if place not in known]
-    return any(_mark_names(others, _NAME_KINDS))
-
-
-def _find(words: tuple[str, ...], table: _Table) -> Iterator[tuple[range, Namesakes]]:
-    """Yields the places of each name among the words, and its origins."""
+def _find(words: tuple[str, ...], table: _Table) -> Iterator[Namesakes]:
     done = 0
     for start, word in enumerate(words):
         if start < done or word not in table:
@@ -78,9 +67,8 @@ def _find(words: tuple[str, ...], table: _Table) -> Iterator[tuple[range, Namesa
         equal = [entry for entry in table[word] if words[start : start + len(entry.words)] == entry.words]
         if found := [entry for entry in equal if _counts_at(entry, words, start)]:
             length = max(len(entry.words) for entry in found)
+            yield tuple(entry.guess for entry in found if entry.guess and len(entry.words) == length)
             done = start + length
-            guesses = tuple(entry.guess for entry in found if entry.guess and len(entry.words) == length)
-            yield range(start, done), guesses
 
 
 def _counts_at(entry: _TableEntry, words: tuple[str, ...], start: int) -> bool:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from pricing.names.bottle_sizes import BOTTLE_ML, SIZE_NAMES
 from pricing.names.listed import ListingDetails, read_listing
-from pricing.origins.producers import OriginTable, find_names, has_other_names
+from pricing.origins.producers import OriginTable, find_names
 
 WINE_SIZES_ML = frozenset({BOTTLE_ML, *SIZE_NAMES})
 LONGEST_NAME = 3  # words at the beginning of a title, among which the producer has to be
@@ -21,8 +21,6 @@ def is_by_known_producer(listed: ListingDetails) -> bool:
     product with a category does not count, since that would have said that it is wine. Nor does one with a number,
     which may be the age of a brandy, or one by a maker of sherry, since these distil too.
     """
-    if _is_champagne(listed):
-        return True
     stated = read_listing(listed.title).packing
     words = listed.name.split()
     if listed.category or stated is None or stated.size_ml not in WINE_SIZES_ML or any(map(str.isdigit, words)):
@@ -30,13 +28,3 @@ def is_by_known_producer(listed: ListingDetails) -> bool:
     found = find_names(listed.name, OriginTable.PRODUCERS)
     is_first = bool(find_names(" ".join(words[:LONGEST_NAME]), OriginTable.PRODUCERS))
     return bool(found) and is_first and all(guess.place.name != "Jerez" for namesakes in found for guess in namesakes)
-
-
-def _is_champagne(listed: ListingDetails) -> bool:
-    """Returns True for “Roederer Collection 247”. It needs no size, since none of its words can name other goods."""
-    if " " not in listed.name:  # “Krug” is a jug too
-        return False
-    if listed.category or (listed.packing and listed.packing.size_ml not in WINE_SIZES_ML):
-        return False
-    places = {guess.place.name for namesakes in find_names(listed.name, OriginTable.PRODUCERS) for guess in namesakes}
-    return places == {"Champagne"} and not has_other_names(listed.name, OriginTable.PRODUCERS)
