@@ -13,7 +13,7 @@ MARKS = ",;:"  # may follow a title that has gained words
 YEAR_LENGTH = 4
 
 
-class _Product(NamedTuple):
+class _NamedBottle(NamedTuple):
     title: str
     producer: str
     size_ml: int | None
@@ -21,7 +21,7 @@ class _Product(NamedTuple):
 
 
 class _StoredRow(NamedTuple):
-    product: _Product
+    product: _NamedBottle
     vintage: int | None
     is_unclear: bool
 
@@ -49,7 +49,7 @@ def find(file: CatalogueFile, missing_ids: Collection[str]) -> list[str]:
 
 
 def _may_be_same(old: _StoredRow, vintage_cell: str, new: _StoredRow | None) -> bool:
-    """`new` is None if the file's row was rejected."""
+    """Compares a missing row with one of the file. `new` is None if that was rejected."""
     is_year = len(vintage_cell) == YEAR_LENGTH and vintage_cell.isdigit()
     if is_year and vintage_cell != str(old.vintage):
         return False
@@ -60,7 +60,7 @@ def _load(merchant_id: str, source_ids: Collection[str]) -> dict[str, _StoredRow
     listings = Listing.objects.filter(merchant=merchant_id, source_id__any_of=source_ids)
     rows = {}
     for source_id, vintage, unclear, *product in listings.values_list(
-        "source_id", "vintage", "unclear", *_Product._fields
+        "source_id", "vintage", "unclear", *_NamedBottle._fields
     ):
-        rows[source_id] = _StoredRow(_Product(*product), vintage, bool(unclear))
+        rows[source_id] = _StoredRow(_NamedBottle(*product), vintage, bool(unclear))
     return rows
