@@ -11,7 +11,8 @@ from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 from pricing.tables.headers import BOTTLE, PER, PER_BOTTLE, PER_CASE, PIECE
 from pricing.text import fold
 
-_WORDS = r"[^0-9]{2,40}(?:[0-9]{1,2}(?:[.,][0-9])? ?%[^0-9]{0,20})?"  # their only number may be a rate of tax
+_TAX_RATE = r"(?<![-–—−])(?<![-–—−] )[0-9]{1,2}(?:[.,][0-9])? ?%"  # “-10%” is a discount
+_WORDS = rf"[^0-9]{{2,40}}(?:{_TAX_RATE}[^0-9]{{0,20}})?"
 _AMOUNT_AND_WORDS = re.compile(rf"([^0-9]{{0,10}}[0-9](?:[0-9.,'’\s]{{0,30}}[0-9])?)({_WORDS})")
 # Not “dozen”, which is also a number, nor “box” or “pack”, which may hold one bottle.
 _CASE = r"case|cs|carton|karton|kiste|caisse|cassa|cartone|caja|doos"

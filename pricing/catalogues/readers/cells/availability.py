@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from pricing.tables.headers import BOTTLE, CASE_AFTER_COUNT, PIECE
+from pricing.tables.headers import BOTTLE, COUNTED_CASE, PIECE
 from pricing.tables.kinds import split_names
 from pricing.text import fold
 
@@ -58,7 +58,7 @@ _FILLERS = re.compile(
 )
 _STOCK = re.compile(
     r"(?P<sign>[<>]?)\s*(?P<number>-?[1-9][0-9]{0,2}(?:[.,'’ ][0-9]{3})+|-?[0-9]{1,9})(?:[.,]0+)?\s*\+?"
-    rf"\s*(?P<case>(?:{CASE_AFTER_COUNT})\b)?\s*(?P<words>[^0-9]*)"
+    rf"\s*(?P<case>(?:{COUNTED_CASE})\b)?\s*(?P<words>[^0-9]*)"
 )
 
 

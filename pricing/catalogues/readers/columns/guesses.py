@@ -19,8 +19,8 @@ from pricing.catalogues.readers.options import ColumnKind
 from pricing.names.details import find_years
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, Kind, most, recognize
-from pricing.tables.headers import ORIGINAL_CASE, PER_CASE, PER_LITRE, read_name
-from pricing.tables.kinds import QUANTITY, is_count, is_price
+from pricing.tables.headers import PER_CASE, PER_LITRE, read_name
+from pricing.tables.kinds import is_count, is_price
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
 
@@ -28,7 +28,6 @@ STATUS_NAMES = frozenset({"status", "statut", "stato", "estado", "product status
 WINE_SEARCHER_NAMES = frozenset({"unit-size", "unit_size", "min-order"})
 REMARKS = {"description": ColumnKind.CONDITION, "min order": ColumnKind.MINIMUM}
 MAX_COLOUR_LENGTH = 25  # a longer text is a tasting note
-_ORIGINAL_CASE = re.compile(ORIGINAL_CASE, re.IGNORECASE)
 _MONEY = re.compile(r"[.,][0-9]{2}\b|[^0-9.,' ]")
 
 
@@ -86,8 +85,6 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
             return ""
         case ColumnKind.QUANTITY | ColumnKind.AVAILABILITY if column.per == PER_CASE and most(cells, is_count):
             return ColumnKind.CASES
-        case ColumnKind.QUANTITY if ColumnKind.PACK not in places and _may_fill_original_cases(column, cells):
-            return ColumnKind.PACK
         case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS and mostly_have_years(titles):
             return ""  # the titles have the vintage, so these may be other years
         case ColumnKind.WINE_ID if cells and not any(cell.startswith("wn_") for cell in cells):
@@ -101,11 +98,6 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
         case ColumnKind.AVAILABILITY if ColumnKind.QUANTITY in places and cells and not most(cells, is_stock):
             return ColumnKind.PUBLISHED  # such as delivery times, of which only “sold out” counts
     return column.kind or _adopt(column, cells, places)
-
-
-def _may_fill_original_cases(column: Column, cells: list[str]) -> bool:
-    """Returns True for “6 OWC” below “Qty”, which may be one case of six bottles. Below “Stock”, it is six cases."""
-    return read_name(column.name).whole in QUANTITY.names and most(cells, _ORIGINAL_CASE.search)
 
 
 def mostly_have_years(titles: list[str]) -> bool:

@@ -45,6 +45,7 @@ def test_known_words_after_a_price_count_for_its_row(data, settings, expected):
         priced("25 each", "6 x 75cl", "Case price"),
         priced("25 €/St.", "6 x 75cl", "Case price"),
         priced("25 € less 10%"),
+        priced("25 ex VAT -10%"),
         "Wine;Price | Cases of 6; | Barolo 2019;25 each",
     ],
 )
@@ -108,7 +109,7 @@ def test_a_workbook_may_have_any_sign_of_the_merchants_own_currency():
 def test_the_words_of_a_number_format_count_only_where_they_can_change_the_number():
     header = ["SKU", "Wine", "Vintage", "Price", "Stock now"]
     rows = [header, *([number, f"Cuvée {number}", 2019, 25, 12] for number in range(1, 7))]
-    formats = {"A2": '"W-"0000', "C2": '"Vintage "0', "E2": '"ca. "0" Einh."', "A3": '"R"0000', "E3": '0" OWC"'}
+    formats = {"A2": '"W-"0000', "C2": '"Vintage "0', "E2": '"ca. "0" Einh."', "A3": '"R"0000', "E3": '0" ctn"'}
     formats |= {"A4": '"RM"0', "D4": '"from "0', "E5": '0" sold"'}
     data = workbook(rows, formats=formats)
     assert [row.source_id for row in take(data).raw][:3] == ["1", "R 2", "3"]

@@ -70,7 +70,7 @@ def test_a_column_of_units_says_what_the_price_is_for_only_by_its_cells(data, se
     case("a quantity", with_columns("Qty: 6 OWC"), "waits: bottle or case", ASKS),
     case("beside a size", with_columns("Size: 75cl", "Quantity: 12 OHK"), "waits: bottle or case", ASKS),
     case("other cases", with_columns("Qty: 6 cases"), "70 for 750 ml"),
-    case("surely the stock", with_columns("Stock: 6 OWC"), "70 for 750 ml"),
+    case("as the stock", with_columns("Stock: 6 OWC"), "rejected: availability"),
 )
 def test_a_number_before_an_original_case_may_count_its_bottles(data, settings, expected):
     assert read_offers(data, **settings) == expected
