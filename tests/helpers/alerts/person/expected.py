@@ -18,6 +18,7 @@ EARLY      A summary about a wine's drop takes along its return, which was on ho
            then on, a message about that wine only has to be true.
 
 Three more cannot happen here: a new low that returns, an edit beside a stalled worker, and a search beyond the limit.
+Nor does it allow for a retry that gives an email a higher price than a channel has told.
 """
 
 from collections import Counter

@@ -23,6 +23,7 @@ from alerts.saved_search import SavedSearch
 from jobs.errors import AwayError
 from jobs.models import Breaker, Delivery
 from jobs.testing import run_job, run_pending
+from jobs.worker import retries
 from pricing.models import Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
@@ -59,6 +60,8 @@ class PersonsSite:
         self.alerts, self.away, self.received = {}, set(), []
         self.pages = PersonsPages(self.user, self.alerts)
         self.is_retry_due = False
+        # Only `set_away` ends the wait of a retry. Otherwise the machine's speed would decide at which step it comes.
+        monkeypatch.setattr(retries, "retry_when_available", lambda **_: retries.Retry(3600, uses_attempt=False))
         self.bottles = {name: _add_bottles(name) for name in VINTAGES}
         self.wines = {bottle: name for name, bottles in self.bottles.items() for bottle in bottles}
         described(*self.wines)
