@@ -11,6 +11,7 @@ from uuid import UUID
 
 from jobs.lib.database import fetch_tuples
 from pricing.search.keywords import SearchTerm, TermRole, required
+from pricing.search.reader_prices import INDEX, DocumentTable
 from pricing.search.spelling import count_matches
 
 MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
@@ -26,7 +27,7 @@ FIXED_WEIGHTS = {TermRole.VINTAGE: 4.0, TermRole.SIZE: 2.0, TermRole.TYPE: 2.0, 
 SCORE_WINES = """
 WITH candidates AS (
     SELECT DISTINCT ON (wine_id) found.* FROM unnest(%(seeds)s::text[]) AS seed, LATERAL (
-        SELECT wine_id, family_id, place, rank, vintage, best_usd, words FROM pricing_winedocument
+        SELECT wine_id, family_id, place, rank, vintage, best_usd, words FROM {documents} document
         WHERE words @@ seed::tsquery {conditions} LIMIT %(candidates)s
     ) AS found
 ),
@@ -47,7 +48,9 @@ class CloseWine(NamedTuple):
     score: Decimal
 
 
-def find_closest(terms: Sequence[SearchTerm], conditions: Sequence[str], values: dict[str, Any]) -> list[CloseWine]:
+def find_closest(
+    terms: Sequence[SearchTerm], conditions: Sequence[str], values: dict[str, Any], documents: DocumentTable
+) -> list[CloseWine]:
     """Returns the best partial matches that meet the SQL conditions, the best first: up to 2 queries.
 
     A vintage, size or colour alone makes no match.
@@ -64,7 +67,8 @@ def find_closest(terms: Sequence[SearchTerm], conditions: Sequence[str], values:
     weights = {term: weigh(count) for term, count in counts.items()}
     weights |= {term: FIXED_WEIGHTS[term.role] for term in terms if term.role in FIXED_WEIGHTS}
     seeds = _seeds(rarest, counts, [term for term in terms if term.role is TermRole.VINTAGE])
-    wines = score_wines(seeds, {term.query(): weight for term, weight in weights.items()}, conditions, values)
+    weights_by_query = {term.query(): weight for term, weight in weights.items()}
+    wines = score_wines(seeds, weights_by_query, conditions, values, documents)
     return [wine for wine in wines if wine.score >= MIN_SHARE * float(wines[0].score)]
 
 
@@ -78,9 +82,11 @@ def score_wines(
     weights: Mapping[str, float],
     conditions: Sequence[str] = (),
     values: Mapping[str, Any] | None = None,
+    documents: DocumentTable = INDEX,
 ) -> list[CloseWine]:
     """Returns the best wines that match one of the tsqueries `seeds`, by the weights of the tsqueries they match."""
     parameters = {
+        **documents.values,
         **(values or {}),
         "seeds": list(seeds),
         "terms": list(weights),
@@ -88,7 +94,8 @@ def score_wines(
         "candidates": MAX_CANDIDATES,
         "limit": MAX_RESULTS,
     }
-    statement = SCORE_WINES.format(conditions="".join(f" AND {condition}" for condition in conditions))
+    further = "".join(f" AND {condition}" for condition in conditions)
+    statement = SCORE_WINES.format(documents=documents.sql, conditions=further)
     return [CloseWine(*row) for row in fetch_tuples(statement, parameters)]
 
 

@@ -35,13 +35,13 @@ DOLLARS_TODAY = f"""CASE WHEN native_currency = '' THEN price_usd
     ELSE least(round(native_price * (%(dollars)s::jsonb ->> native_currency)::numeric, 2), {LARGEST_PRICE}) END"""
 # With stale statistics and without OFFSET, the planner could read all offers of a shop for each wine.
 OFFERS_OF_WINE = "(SELECT * FROM pricing_anyoffer WHERE wine_id = given.wine_id OFFSET 0)"
-# The number of a wine's offers, and its best price at the latest rates. One without tax counts only if all are.
+# The number of a wine's offers, and its best price at the latest rates. Prices that count come first.
 OFFERS_WHERE = f"""LATERAL (
-    SELECT count(*) AS offers, coalesce(min(usd) FILTER (WHERE NOT is_untaxed), min(usd)) AS best_usd
+    SELECT count(*) AS offers, coalesce(min(usd) FILTER (WHERE {{counts}}), min(usd)) AS best_usd
     FROM {WITH_SHOPS.format(offers=OFFERS_OF_WINE)} offer, LATERAL (SELECT {DOLLARS_TODAY} AS usd) price
     WHERE withdrawn_at IS NULL AND {{condition}}
 ) current"""  # noqa: S608  (constants)
-CURRENT_OFFERS = OFFERS_WHERE.format(condition="true")
+CURRENT_OFFERS = OFFERS_WHERE.format(condition="true", counts="NOT is_untaxed")
 # Returns a ChangedDocument for each wine whose words have changed. The subquery sees the table before the statement.
 UPSERT_DOCUMENTS = f"""
 WITH written AS (

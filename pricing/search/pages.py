@@ -14,45 +14,45 @@ from typing import Any, NamedTuple
 from jobs.lib.database import fetch_tuples, fetch_value
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.search.ranks import LAST_RANK
+from pricing.search.reader_prices import DocumentTable
 
 PAGE_SIZE = 24
 MAX_COUNT = 1_000  # counting more results would take longer than finding them
 NO_OFFER_PRICE = 10**9  # sorts wines without an offer last
 BY_MATCH, BY_NAME, BY_PRICE = "match", "name", "price"
 
-DOCUMENTS = "pricing_winedocument document"
 PRICE_KEY = f"coalesce(best_usd, {NO_OFFER_PRICE})"
 # Within a group of equally good matches: wines in stock first, each by their rank.
 KEY_IN_GROUP = f"(offers = 0)::int * {LAST_RANK + 1} + rank"
 GROUP_SIZE = 2 * (LAST_RANK + 1)
 # Which vintage and size stands for its family: one in stock, of 75 cl, and the cheapest.
-PREFERENCE = f"({{0}}.offers = 0, {{0}}.size_ml <> {BOTTLE_ML}, coalesce({{0}}.best_usd, 0), {{0}}.place)"
+PREFERENCE = f"({{0}}.best_usd IS NULL, {{0}}.size_ml <> {BOTTLE_ML}, coalesce({{0}}.best_usd, 0), {{0}}.place)"
 # OFFSET 0 keeps the planner from searching all wines again for each result.
 BEST_OF_FAMILY = f"""NOT EXISTS (
-    SELECT FROM (SELECT * FROM pricing_winedocument WHERE family_id = document.family_id OFFSET 0) other
+    SELECT FROM (SELECT * FROM {{documents}} member WHERE family_id = document.family_id OFFSET 0) other
     WHERE {PREFERENCE.format("other")} < {PREFERENCE.format("document")} AND {{conditions}}
 )"""  # noqa: S608  (constants)
-COUNT = f"""
-SELECT count(*) FROM (SELECT FROM {DOCUMENTS} WHERE {{where}} {{order}} LIMIT %(max_count)s) results
-"""  # noqa: S608
+COUNT = """
+SELECT count(*) FROM (SELECT FROM {documents} document WHERE {where} {order} LIMIT %(max_count)s) results
+"""
 # Counts the results up to a limit, and sorts those that it read for that. Without results, it returns one empty row.
-FIRST_RESULTS = f"""
+FIRST_RESULTS = """
 WITH results AS MATERIALIZED (
-    SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} LIMIT %(max_count)s
+    SELECT wine_id, place, {key} AS key FROM {documents} document WHERE {where} LIMIT %(max_count)s
 )
 SELECT counted.results, page.* FROM (SELECT count(*) AS results FROM results) AS counted
-LEFT JOIN (SELECT * FROM results WHERE {{beyond}} ORDER BY key, place LIMIT %(limit)s) AS page ON true
+LEFT JOIN (SELECT * FROM results WHERE {beyond} ORDER BY key, place LIMIT %(limit)s) AS page ON true
 ORDER BY key, place
-"""  # noqa: S608
+"""
 # OFFSET 0 keeps the planner from walking all wines in order in the hope of finding enough matches.
-SORTED_PAGE = f"""
-(SELECT * FROM (SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} OFFSET 0) results
+SORTED_PAGE = """
+(SELECT * FROM (SELECT wine_id, place, {key} AS key FROM {documents} document WHERE {where} OFFSET 0) results
  ORDER BY key, place LIMIT %(limit)s)
-"""  # noqa: S608
+"""
 # Families are looked at after the sorting, so only until the page is full.
 INDEX_PAGE = """
 SELECT wine_id, place, key FROM (
-    SELECT wine_id, place, {key} AS key, family_id, offers, size_ml, best_usd FROM pricing_winedocument
+    SELECT wine_id, place, {key} AS key, family_id, size_ml, best_usd FROM {documents} document
     WHERE {where} ORDER BY {order} OFFSET 0
 ) document WHERE {is_shown} LIMIT %(limit)s
 """
@@ -83,6 +83,7 @@ _POSITION = re.compile(r"([0-9]{1,10}(?:\.[0-9]{1,2})?)~([^\x00]{1,400})")
 class DocumentSelection:
     """The SQL conditions of a search by name, with their values. A `key` replaces that of the best match."""
 
+    documents: DocumentTable
     conditions: dict[str, str]
     values: dict[str, Any]
     order: str
@@ -97,7 +98,13 @@ class DocumentSelection:
     @property
     def is_shown(self) -> str:
         """Returns the condition that no better member of its family hides a document."""
-        return BEST_OF_FAMILY.format(conditions=_all_of(self.conditions.values())) if self.one_per_family else "true"
+        if not self.one_per_family:
+            return "true"
+        return self.write(BEST_OF_FAMILY, conditions=_all_of(self.conditions.values()))
+
+    def write(self, statement: str, **parts: str) -> str:
+        """Returns a statement with its parts, and with the table of documents."""
+        return statement.format(documents=self.documents.sql, **parts)
 
 
 class Result(NamedTuple):
@@ -118,10 +125,10 @@ def browse(selection: DocumentSelection, *, after: str) -> Page:
     """Returns a page in the order of an index: 2 queries."""
     values, index = _values(selection, after), INDEX_ORDERS[selection.order]
     by_index = "" if selection.conditions else "ORDER BY place"  # with a condition, its index is the better one
-    count = fetch_value(COUNT.format(where=selection.where(), order=by_index), values)
+    count = fetch_value(selection.write(COUNT, where=selection.where(), order=by_index), values)
     where = _all_of([*selection.conditions.values(), *([index.beyond] if "from_key" in values else [])])
     rows = fetch_tuples(
-        INDEX_PAGE.format(key=index.key, where=where, order=index.order, is_shown=selection.is_shown), values
+        selection.write(INDEX_PAGE, key=index.key, where=where, order=index.order, is_shown=selection.is_shown), values
     )
     return _make_page(rows, count)
 
@@ -135,7 +142,8 @@ def search(selection: DocumentSelection, matches: list[str], *, after: str) -> P
     groups = _match_groups(matches) if selection.order == BY_MATCH and not selection.key else {}
     values = _values(selection, after) | groups
     key = _match_key(list(groups)) if groups else selection.key or INDEX_ORDERS[selection.order].key
-    first_results = FIRST_RESULTS.format(key=key, where=selection.where(), beyond=_all_of(_bounds("key", values)))
+    beyond = _all_of(_bounds("key", values))
+    first_results = selection.write(FIRST_RESULTS, key=key, where=selection.where(), beyond=beyond)
     counted = fetch_tuples(first_results, values)
     count, rows = counted[0][0], [row[1:] for row in counted if row[1] is not None]
     if count <= MAX_COUNT:
@@ -157,7 +165,7 @@ def _sort(selection: DocumentSelection, key: str, groups: list[str], values: dic
         bounds = _bounds(key, values)
         if selection.order == BY_PRICE and "last_key" in values:
             bounds.append("price_band <= pricing_price_band(%(last_key)s)")
-        return fetch_tuples(SORTED_PAGE.format(key=key, where=selection.where(*bounds)), values)
+        return fetch_tuples(selection.write(SORTED_PAGE, key=key, where=selection.where(*bounds)), values)
     first_group = int(values.get("from_key", 0)) // GROUP_SIZE
     last_group = values["last_key"] // GROUP_SIZE if "last_key" in values else len(groups) - 1
     branches = []
@@ -165,7 +173,7 @@ def _sort(selection: DocumentSelection, key: str, groups: list[str], values: dic
         if first_group <= number <= last_group:
             group_key = f"{number * GROUP_SIZE} + {KEY_IN_GROUP}"
             where = selection.where(*_bounds(group_key, values), text=f"words @@ %({name})s::tsquery")
-            branches.append(SORTED_PAGE.format(key=group_key, where=where))
+            branches.append(selection.write(SORTED_PAGE, key=group_key, where=where))
     if not branches:
         return []
     return fetch_tuples(f"SELECT * FROM ({' UNION ALL '.join(branches)}) AS groups LIMIT %(limit)s", values)  # noqa: S608
@@ -196,7 +204,7 @@ def _match_key(groups: list[str]) -> str:
 
 def _values(selection: DocumentSelection, after: str) -> dict[str, Any]:
     """Adds the limits, and where the page begins. An invalid position is that of the first page."""
-    values = selection.values | {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
+    values = selection.documents.values | selection.values | {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
     if position := _POSITION.fullmatch(after):
         values |= {"from_key": Decimal(position[1]), "from_place": position[2]}
     return values

@@ -16,16 +16,16 @@ from django.utils import timezone
 
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import display_currency
-from pricing.models import Merchant
 from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import keywords, news, pages
 from pricing.search.closest import CloseWine, find_closest, one_per_family
 from pricing.search.explanation import explain
-from pricing.search.index import OFFERS_WHERE, dollar_values, has_colour_sql
+from pricing.search.index import has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
+from pricing.search.reader_prices import INDEX, DocumentTable, choose_readers_documents
 from pricing.search.same_producer import keep_same_producer
 from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling, join_parted_words
 from pricing.search.syntax import ParsedSearch, find_ignored, parse_search
@@ -37,10 +37,6 @@ FEW_RESULTS = 10  # fewer are followed by similar wines, up to this number
 
 SOLD_BY = f"""
 wine_id IN (SELECT wine_id FROM {SHOP_OFFERS} offer WHERE merchant_name ILIKE %(shop)s AND withdrawn_at IS NULL)
-"""  # noqa: S608  (constants)
-DELIVERED_OFFERS = OFFERS_WHERE.format(condition="merchant_id <> ALL (%(undelivering)s)")
-IS_DELIVERED_CHEAPLY = f"""
-(SELECT best_usd FROM (SELECT wine_id) given, {DELIVERED_OFFERS}) <= %(high)s
 """  # noqa: S608  (constants)
 NARROWING = {TermRole.VINTAGE, TermRole.SIZE, TermRole.CODE}
 
@@ -106,7 +102,7 @@ class SearchResults:
 def find(query: Query, *, after: str = "") -> SearchResults:
     """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25.
 
-    A highest price adds up to 2 queries to each search for a reader with a country.
+    A price filter or the order by price adds up to 2 queries to each search.
     """
     limit, search = _read(query.text)
     if limit:
@@ -254,7 +250,7 @@ def _find_closest(query: Query, terms: list[SearchTerm], besides: Sequence[str] 
     if len(terms) < 2:
         return []
     conditions, values = _conditions(query, ParsedSearch())
-    close_wines = find_closest(terms, list(conditions.values()), values)
+    close_wines = find_closest(terms, list(conditions.values()), values, _choose_documents(query))
     if query.one_per_family:
         close_wines = one_per_family(close_wines, besides=besides)
     return [wine for wine in close_wines if wine.wine_id not in besides][: pages.PAGE_SIZE]
@@ -270,16 +266,23 @@ def _sort_closest(wines: list[CloseWine], order: str) -> list[str]:
 
 def _find(query: Query, search: ParsedSearch, after: str) -> SearchResults:
     conditions, values = _conditions(query, search)
-    selection = pages.DocumentSelection(conditions, values, query.order, query.one_per_family)
+    documents = _choose_documents(query)
+    selection = pages.DocumentSelection(documents, conditions, values, query.order, query.one_per_family)
     if query.only and query.order == BY_MATCH:
         key = f"(wine_id <> ALL (%(first_ids)s::text[]))::int * {news.LARGEST_KEY} + {news.FILTERS[query.only].key}"
         selection = replace(selection, key=key, values=values | {"first_ids": list(query.first_ids)})
-    if search.terms or query.region or query.shop or query.only:
+    has_no_index = query.order == BY_PRICE and not documents.is_index
+    if search.terms or query.region or query.shop or query.only or has_no_index:
         page = pages.search(selection, search.rank_queries(), after=after)
     else:
         page = pages.browse(selection, after=after)
     is_narrow = _is_narrow(query, search.terms)
     return SearchResults(page.wine_ids, page.after, page.total, is_narrow=is_narrow, explanation=explain(search))
+
+
+def _choose_documents(query: Query) -> DocumentTable:
+    asks_for_price = query.low is not None or query.high is not None or query.order == BY_PRICE
+    return choose_readers_documents() if asks_for_price else INDEX
 
 
 def _is_narrow(query: Query, terms: list[SearchTerm]) -> bool:
@@ -308,22 +311,10 @@ def _conditions(query: Query, search: ParsedSearch) -> tuple[dict[str, str], dic
         "colour": (has_colour_sql("%(colour)s::text"), query.colour or None),
         "in_stock": ("offers > 0", query.in_stock or None),
         "low": ("best_usd >= %(low)s", query.low),
-        "high": ("best_usd <= %(high)s", query.high),
+        "high": ("price_band <= pricing_price_band(%(high)s) AND best_usd <= %(high)s", query.high),
     }
     if query.only:
         possible["since"] = (news.FILTERS[query.only].condition, timezone.now() - WEEK)
     conditions = {name: sql for name, (sql, value) in possible.items() if value is not None}
     values = {name: possible[name][1] for name in conditions}
-    if query.high is not None and (undelivering := _list_undelivering_shops()):
-        conditions["delivered"] = IS_DELIVERED_CHEAPLY  # the indexed price may be that of one of them
-        values |= {"undelivering": undelivering, "dollars": dollar_values()}
     return conditions, values
-
-
-def _list_undelivering_shops() -> list[str]:
-    """Returns the IDs of the merchants that are known not to deliver to the reader."""
-    country = display_currency.current_reader().country
-    if not country:
-        return []
-    restricted = Merchant.objects.exclude(delivers_to=[])
-    return list(restricted.exclude(delivers_to__contains=[country]).values_list("pk", flat=True))
