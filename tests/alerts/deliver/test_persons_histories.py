@@ -209,6 +209,20 @@ def test_a_return_comes_once_on_each_way_if_only_one_has_told_the_drop_before(
     assert history.person.seen == {PUSH: push_count, EMAIL: email_count}
 
 
+def test_a_drop_is_measured_from_the_last_email_although_a_channel_has_told_a_lower_price(history):
+    """Measured from the webhook's $45, the reader of the emails would not hear that $50 fell by 12%."""
+    site = history.site
+    history.live(begin(IMMEDIATE, WEBHOOK))
+    site.set_away((EMAIL,))
+    prices = {EMAIL: [], WEBHOOK: []}
+    for step, *arguments in (REDUCE, ("change", BAROLO, 5_000), ("set_away", ()), ("change", BAROLO, 4_400)):
+        history.clock.now += timedelta(minutes=1)
+        getattr(history, step)(*arguments)
+        for message in site.take_messages():
+            prices[message.way] += [line.cents for line in message.lines]
+    assert prices == {EMAIL: [5_000, 4_400], WEBHOOK: [4_500, 4_400]}
+
+
 @pytest.mark.sampled
 @pytest.mark.cases(6)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + HISTORY_COUNT))
