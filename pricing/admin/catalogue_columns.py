@@ -14,7 +14,7 @@ from django.utils import timezone
 from jobs.admin.base import redirect_to_record
 from pricing import labels
 from pricing.catalogues import column_choices, sheet_summaries
-from pricing.catalogues.row_source import FileRefusedError
+from pricing.catalogues.row_source import FileRefusedError, load_settings
 from pricing.catalogues.sheet_form import SheetForm, select_sheets
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
@@ -27,7 +27,8 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
             return redirect("admin:pricing_cataloguefile_columns", current.pk)
         if current.sha256 == file.sha256:
             file = current
-    sheets = file.sheets or []
+    stored = load_settings(file.merchant)
+    sheets = column_choices.load_sheets(file, stored)
     data = request.POST if request.method == "POST" else None
     shown = select_sheets(sheets, request.GET.get("sheet", ""))
     part = request.GET.get("part")
@@ -53,6 +54,7 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         "forms": sheet_forms,
         "all_sheets": sheets if has_other_sheets else (),
         "sheet_number": shown[0],
+        "seen_hash": request.POST.get("seen_hash") or column_choices.hash_choices(stored),
         "error": error,
         "trial_error": trial_error,
     }
@@ -93,9 +95,15 @@ def _save(
     model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile, sheet_forms: Sequence[SheetForm]
 ) -> HttpResponse:
     source = PriceSource.objects.filter(pk=(file.settings or {}).get("source", 0)).first()
-    if _leaves_rows_waiting(file, sheet_forms):
+    leaves_rows_waiting = _leaves_rows_waiting(file, sheet_forms)
+    seen_hash = request.POST.get("seen_hash", "")
+    try:
+        again = column_choices.choose(file, _collect_choices(sheet_forms), now=timezone.now(), seen_hash=seen_hash)
+    except column_choices.ChoicesChangedError:
+        model_admin.message_user(request, labels.COLUMNS_CHANGED_MEANWHILE, messages.ERROR)
+        return redirect(request.get_full_path())
+    if leaves_rows_waiting:
         model_admin.message_user(request, labels.UNIT_NOT_CHOSEN, messages.WARNING)
-    again = column_choices.choose(file, _collect_choices(sheet_forms), now=timezone.now())
     model_admin.log_change(request, file, "Chose the columns.")
     if source and source.followed_at is None:
         source_services.renew_preview(source=source, now=timezone.now())

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import time
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -42,6 +45,27 @@ class SheetChoice(NamedTuple):
 Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
 
 
+class ChoicesChangedError(Exception):
+    """Other choices were saved after the person opened the page."""
+
+
+def hash_choices(stored: CatalogueSettings) -> str:
+    """Returns a value that changes with the merchant's saved choices."""
+    choices = [getattr(stored, name) for name in CHOICE_FIELDS]
+    return hashlib.sha256(json.dumps(choices, sort_keys=True).encode()).hexdigest()
+
+
+def load_sheets(file: CatalogueFile, stored: CatalogueSettings) -> list[dict[str, Any]]:
+    """Returns the file's sheets with the saved choices, also if no worker has read it with them yet."""
+    read_with = file.settings or {}
+    is_current = all(read_with.get(name, {}) == getattr(stored, name) for name in ("chosen_columns", "sheet_answers"))
+    # A followed shop's file gets new settings without being read again.
+    if not is_current or (stored.chosen_columns and not file.is_sent):
+        with suppress(row_source.FileRefusedError):  # the page says why it has no offers
+            return try_out(file, {}) or file.sheets or []
+    return file.sheets or []
+
+
 def find_current(file: CatalogueFile) -> CatalogueFile:
     """Returns the file that an answer about this one has to correct: the merchant's newest list, or a later copy."""
     if not file.is_sent:
@@ -77,14 +101,18 @@ def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
     return reader.sheets()
 
 
-def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> CatalogueFile | None:
+def choose(file: CatalogueFile, choices: Choices, *, now: datetime, seen_hash: str = "") -> CatalogueFile | None:
     """Remembers the choices for the merchant's next files. Returns the import that applies them to its newest list.
 
     There is none if that list's content was deleted. A followed shop's file is read again by its next check.
+    Raises ChoicesChangedError instead of replacing other choices than those of `seen_hash`.
     """
     with transaction.atomic():
         stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant_id=file.merchant_id)
+        saved_hash = hash_choices(stored)
         update_settings(stored, choices, file.sheets or ())
+        if seen_hash and saved_hash not in (seen_hash, hash_choices(stored)):  # equal choices replace nothing
+            raise ChoicesChangedError
         stored.save(update_fields=CHOICE_FIELDS)
         if not file.is_sent:
             _copy_choices(stored, file)

@@ -8,12 +8,12 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing.catalogues import report
-from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND
+from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND, COLUMNS_CHANGED_MEANWHILE
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Wine
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, go_on, prices, shelf, taken
 from tests.helpers.catalogues.reading import workbook
-from tests.helpers.pages.forms import find_form
+from tests.helpers.pages.forms import find_form, open_form
 from tests.helpers.pricing.admin import staff
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -172,3 +172,48 @@ def test_a_sheet_in_question_is_neither_imported_nor_left_out_without_an_answer(
     form.send(client, **{"sheet1-verdict": "no"})
     go_on(CatalogueFile.objects.latest("pk"))
     assert prices() == {"wn_1": "20.00"}
+
+
+def open_columns(client, file):
+    return open_form(client, reverse("admin:pricing_cataloguefile_columns", args=[file.pk]), "Save columns")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_imported", [True, False], ids=["imported again", "waiting for a worker"])
+def test_a_stale_page_saves_nothing_and_shows_the_current_answers(client, merchant, is_imported):
+    shelf(1)
+    file = taken(merchant, unclear(120))
+    staff(client, *RIGHTS)
+    stale = open_columns(client, file)
+    open_columns(client, file).send(client, **{"sheet0-unit": "case"})
+    if is_imported:
+        go_on(CatalogueFile.objects.latest("pk"))
+    saved = CatalogueSettings.objects.values().get()
+
+    page = stale.send(client, follow=True, **{"sheet0-unit": "bottle"})
+    assert (CatalogueSettings.objects.values().get(), CatalogueFile.objects.count()) == (saved, 2)
+    assert COLUMNS_CHANGED_MEANWHILE in page.text
+    assert page.context["forms"][0]["unit"].value() == "case"
+
+    find_form(page, "Save columns").send(client, **{"sheet0-unit": "bottle"})
+    go_on(CatalogueFile.objects.latest("pk"))
+    assert prices() == {"wn_1": "120.00"}
+
+
+@pytest.mark.slow
+def test_showing_the_offers_leaves_a_stale_page_stale(client, merchant):
+    file = taken(merchant, unclear(120))
+    staff(client, *RIGHTS)
+    stale = open_columns(client, file)
+    open_columns(client, file).send(client, **{"sheet0-unit": "case"})
+    shown = stale.send(client, show="Show offers", **{"sheet0-unit": "bottle"})
+    assert COLUMNS_CHANGED_MEANWHILE in find_form(shown, "Save columns").send(client, follow=True).text
+
+
+@pytest.mark.slow
+def test_a_stale_page_may_save_the_answers_that_are_already_saved(client, merchant):
+    file = taken(merchant, unclear(120))
+    staff(client, *RIGHTS)
+    for form in (open_columns(client, file), open_columns(client, file)):
+        page = form.send(client, follow=True, **{"sheet0-unit": "case"})
+        assert "The columns were saved" in page.text
