@@ -30,7 +30,7 @@ from jobs.dead_letters.services import ACTIONS, Action, ActionRefusedError, Acti
 from jobs.hooks import load_dead_letter_hooks
 from jobs.lib import database
 from jobs.lib.time_format import span_in_words
-from jobs.models import Subscription
+from jobs.models import Process, Subscription
 from jobs.models.dead_letters import AuditEntry, DeadLetter, DeadLetterDecision, Redrive, RedriveOutcome
 
 MAX_ID_DIGITS = 18
@@ -421,6 +421,7 @@ class RedriveAdmin(QueueAdmin):
             f"Redrive {run.pk}",
             run=run,
             by=self.by_name(run),
+            no_worker=not run.ended_at and not Process.is_worker_running(database.now()),
             stop_percentage=f"{run.stop_share:.0%}",
             outcomes=[(RedriveOutcome(name).label, f"{count:,}") for name, count in run.counts.items()],
             may_stop=is_stoppable and self._may_redrive(request, run),

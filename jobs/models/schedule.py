@@ -5,13 +5,14 @@ Only jobs/scheduler/store/ and jobs/processes/registry.py write them.
 
 from __future__ import annotations
 
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import ClassVar
 
 from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
+from jobs.conf import settings
 from jobs.slots import SlotOrigin, SlotOutcome
 
 
@@ -179,3 +180,7 @@ class Process(models.Model):
     @property
     def host(self) -> str:
         return self.owner.rpartition(":")[0]
+
+    @classmethod
+    def is_worker_running(cls, now: datetime) -> bool:
+        return cls.objects.filter(kind=cls.Kind.WORKER, beat_at__gte=now - settings.WORKER_MISSING_AFTER).exists()

@@ -10,7 +10,6 @@ from enum import StrEnum
 from django.conf import settings
 from django.db.models import Count, Exists, OuterRef, Q, QuerySet
 
-from jobs.conf import settings as queue_settings
 from jobs.lib import database
 from jobs.lib.database import fetch_tuples
 from jobs.models import Process
@@ -166,7 +165,6 @@ def open_questions(source: PriceSource) -> list[str]:
 
 def describe_missing_worker() -> str:
     """Returns why a price list that waits for a worker will wait in vain, or ""."""
-    heard_since = database.now() - queue_settings.WORKER_MISSING_AFTER
-    if Process.objects.filter(kind=Process.Kind.WORKER, beat_at__gte=heard_since).exists():
+    if Process.is_worker_running(database.now()):
         return ""
     return labels.NO_WORKER.format(manage=settings.MANAGE_COMMAND)

@@ -19,7 +19,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS
 from jobs.hooks import ReadaptError
 from jobs.incidents.emails import compose_email
-from jobs.models import AuditEntry, DeadLetter, Incident, Redrive, Subscription
+from jobs.models import AuditEntry, DeadLetter, Incident, Process, Redrive, Subscription
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.hooks import reparsing
@@ -606,6 +606,24 @@ def test_dead_letters_older_than_the_ledger_need_a_second_confirmation(staff: St
     assert not Redrive.objects.exists()
     decide(client, "redrive", ids=str(one.pk), told="support")
     assert Redrive.objects.get().told == "support"
+
+
+@pytest.mark.slow
+def test_the_page_of_an_unfinished_redrive_says_when_no_worker_is_running(staff: Staff, settings: Any) -> None:
+    make_dead_letter(subscription_name="search-index")
+    client, now, warning = staff("redrive"), timezone.now(), "No worker is running"
+    long_ago = now - 2 * settings.WORKER_MISSING_AFTER
+    Process.objects.create(kind="worker", owner="host:1", started_at=long_ago, beat_at=long_ago)
+    Process.objects.create(kind="scheduler", owner="host:2", started_at=now, beat_at=now + timedelta(hours=1))
+    assert warning in decide(client, "redrive", subscription="search-index").text
+    address = f"/admin/jobs/redrive/{Redrive.objects.get().pk}/change/"
+
+    Process.objects.update(beat_at=now + timedelta(hours=1))
+    assert warning not in text(client, address)
+
+    Process.objects.all().delete()
+    Redrive.objects.update(state="done", ended_at=now)
+    assert warning not in text(client, address)
 
 
 @pytest.mark.slow
