@@ -237,4 +237,10 @@ class AppForm(ActivateTOTPForm):
     def clean_code(self) -> str:
         if not self.user.address_is_confirmed:
             raise get_second_factor_adapter().validation_error("unverified_email")
-        return str(super().clean_code())
+        try:
+            return str(super().clean_code())
+        except forms.ValidationError as error:
+            if error.code != "incorrect_code":
+                raise
+            # The usual text offers recovery codes, and there are none yet.
+            raise get_second_factor_adapter().validation_error("incorrect_first_code") from error

@@ -31,7 +31,8 @@ ERRORS = {
 }
 
 SECOND_FACTOR_ERRORS = {
-    "incorrect_code": "Wrong code. Enter the one your app shows now.",
+    "incorrect_code": "Wrong code. Enter the one your app shows now, or a recovery code that you haven’t used yet.",
+    "incorrect_first_code": "Wrong code. Enter the one your app shows now.",
     "unverified_email": "Please confirm your email address first.",
     "unreadable": "We can’t read your two-step sign-in settings. Reply to any of our emails, and we’ll help.",
 }

@@ -38,7 +38,7 @@ urlpatterns = [
     path("account/confirm-password", allauth.reauthenticate, name="account_reauthenticate"),
     path("account/confirm-code", second_factor.reauthenticate, name="mfa_reauthenticate"),
     path("account/two-step", second_factor.index, name="mfa_index"),
-    path("account/two-step/turn-on", totp.activate_totp, name="mfa_activate_totp"),
+    path("account/two-step/turn-on", views.turn_on_two_step, name="mfa_activate_totp"),
     path("account/two-step/turn-off", totp.deactivate_totp, name="mfa_deactivate_totp"),
     path(
         "account/recovery-codes",

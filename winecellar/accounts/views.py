@@ -13,6 +13,7 @@ from allauth.account.adapter import get_adapter
 from allauth.account.decorators import reauthentication_required
 from allauth.account.models import EmailAddress, get_emailconfirmation_model
 from allauth.account.views import ConfirmEmailView, EmailView, PasswordChangeView, PasswordResetFromKeyView, SignupView
+from allauth.mfa.totp.views import activate_totp
 from django.conf import settings
 from django.contrib import messages
 from django.contrib.auth import logout
@@ -126,6 +127,14 @@ def redirect_if_unreadable(view: Callable[..., HttpResponseBase]) -> Callable[..
             return redirect("mfa_index")
 
     return wrapped
+
+
+def turn_on_two_step(request: HttpRequest) -> HttpResponseBase:
+    """Sets up two-step sign-in, or says that it is on. After Back, allauth would ask to turn it off."""
+    if has_authenticator_app(request.user):
+        return redirect("mfa_index")
+    response: HttpResponseBase = activate_totp(request)
+    return response
 
 
 @login_required

@@ -108,7 +108,24 @@ def test_a_recovery_code_signs_in_once(as_alice: Client, phone: Phone) -> None:
     code = Authenticator.objects.get(type="recovery_codes").wrap().get_unused_codes()[0]
     assert code in words(response)
     assert signed_in(sign_in(code)[0])
-    assert not signed_in(sign_in(code)[0])
+    again, response = sign_in(code)
+    assert not signed_in(again)
+    assert "or a recovery code that you haven’t used yet." in words(response)
+
+
+@pytest.mark.slow
+def test_a_wrong_first_code_mentions_no_recovery_code(as_alice: Client, phone: Phone) -> None:
+    as_alice.post("/account/confirm-password", {"password": PASSWORD})
+    as_alice.get("/account/two-step/turn-on")
+    response = as_alice.post("/account/two-step/turn-on", {"code": "wrong"})
+    assert "Wrong code. Enter the one your app shows now." in words(response)
+
+
+@pytest.mark.slow
+def test_back_after_turning_it_on_says_that_it_is_on(as_alice: Client, phone: Phone) -> None:
+    add_app(as_alice, phone)
+    for send in (as_alice.get, as_alice.post):
+        assert "Two-step sign-in is on. You need" in words(send("/account/two-step/turn-on", follow=True))
 
 
 @pytest.mark.slow
