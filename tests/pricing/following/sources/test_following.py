@@ -30,6 +30,7 @@ from pricing.models import AnyOffer, CatalogueFile, FetchHost, Merchant, PriceSo
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, prices, row, shelf, taken
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.pages.forms import open_form
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
 from tests.helpers.pricing.observed import published
@@ -118,6 +119,26 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
         call_command("follow_shop", url, "--yes", stdout=StringIO())
     assert PriceSource.objects.get().followed_at is None
     feed.close()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_read_again", [False, True])
+def test_a_stale_choice_of_a_shops_columns_shows_the_saved_one(
+    settings: Any, open_shop: OpenShop, client: Client, is_read_again: bool
+) -> None:
+    feed = Shop()
+    settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
+    source = preview(feed.shows("/feed", workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]])))
+    operator = staff(client, "change_pricesource", *RIGHTS)
+    columns = reverse("admin:pricing_cataloguefile_columns", args=[source.file.pk])
+    first, stale = (open_form(operator, columns, "Save columns") for _ in range(2))
+    assert first.send(operator, **{"sheet0-column_1": "quantity"}).status_code == 302
+    if is_read_again:
+        after_the_wait(source)
+    page = stale.send(operator, follow=True, **{"sheet0-column_1": ""})
+    feed.close()
+    assert "Nothing was saved, because other answers were saved" in page.text
+    assert page.context["forms"][0]["column_1"].value() == "quantity"
 
 
 @pytest.mark.slow
