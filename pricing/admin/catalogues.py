@@ -23,6 +23,7 @@ from pricing.admin.catalogue_columns import choose_columns
 from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import files, importer, missing_rows, report, row_source, sheet_summaries
 from pricing.feeds.raw_requests import mask_secrets
+from pricing.following.sources.selectors import describe_missing_worker
 from pricing.models import CatalogueFile, CatalogueSettings
 
 REFRESH_SECONDS = 2
@@ -130,6 +131,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
                 "sheets": sheet_summaries.summarize(file.sheets),
                 "counts": [(labels.ROW_COUNTS[name], shown[name]) for name in report.COUNTS],
                 "refresh_seconds": None if file.status in CatalogueFile.FINISHED else REFRESH_SECONDS,
+                "missing_worker": describe_missing_worker() if file.status == CatalogueFile.Status.UPLOADED else "",
                 "document": mask_secrets(row_source.read_excerpt(file, source_id=request.GET.get("listing", ""))),
             }
         return super().change_view(request, object_id, form_url, context)

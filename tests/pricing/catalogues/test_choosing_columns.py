@@ -217,3 +217,14 @@ def test_a_stale_page_may_save_the_answers_that_are_already_saved(client, mercha
     for form in (open_columns(client, file), open_columns(client, file)):
         page = form.send(client, follow=True, **{"sheet0-unit": "case"})
         assert "The columns were saved" in page.text
+
+
+@pytest.mark.slow
+def test_the_report_says_when_no_worker_imports_the_list_with_the_saved_columns(client, merchant):
+    shelf(1)
+    file = taken(merchant, unclear(120))
+    staff(client, *RIGHTS)
+    waiting = open_columns(client, file).send(client, follow=True, **{"sheet0-unit": "case"})
+    assert "No worker is running" in waiting.text
+    go_on(CatalogueFile.objects.latest("pk"))
+    assert "No worker is running" not in client.get(waiting.request["PATH_INFO"]).text
