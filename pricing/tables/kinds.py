@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
-from pricing.names.bottle_sizes import UnclearSizeError, read_packing
+from pricing.names.bottle_sizes import Packing, UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
 from pricing.tables.headers import BOTTLE, CASE_AFTER_COUNT
@@ -19,8 +19,10 @@ from pricing.tables.price_words import drop_price_words
 from pricing.text import is_text
 
 MAX_AMOUNT_LENGTH = 40
+ONE_MAGNUM = Packing(1, 1500)
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")
 _STANDARD_BOTTLE = re.compile(r"750(?:[.,]0+)?|0?[.,]750*")
+_MAGNUMS = re.compile(r"([0-9]{1,6}) ?magnums?", re.IGNORECASE)
 _SIZE_WORD = re.compile(r"[0-9]|\b(?:[cm]?l\b|lt|lit|mag)")
 _CASE_WORD = re.compile(rf"\b(?:{CASE_AFTER_COUNT})\b")
 _WINE = r"(?:wines?|weine?|vins?|vin[oi]s?|wijn(?:en)?|viner|viinit?)"
@@ -61,6 +63,12 @@ def is_price(cell: str) -> bool:
 
 def is_count(cell: str) -> bool:
     return bool(_COUNT.fullmatch(cell))
+
+
+def count_magnums(text: str) -> str:
+    """Returns the number of “3 Magnums”, or "". It counts only in a row whose size is ONE_MAGNUM."""
+    found = _MAGNUMS.fullmatch(text)
+    return found[1] if found else ""
 
 
 def is_size(cell: str) -> bool:

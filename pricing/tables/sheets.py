@@ -17,7 +17,7 @@ from typing import BinaryIO, NamedTuple
 from pricing.tables.columns import Kind, do_words_matter, is_known_name
 from pricing.tables.csv_cells import make_reader
 from pricing.tables.header_row import Header, find_header
-from pricing.tables.kinds import NAME
+from pricing.tables.kinds import NAME, QUANTITY, STOCK
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.text_stream import HEAD_LENGTH, Text, open_texts
 from pricing.tables.workbooks.worded_numbers import NUMBER_MARK, WordsMatter, as_shown, read_marked
@@ -107,6 +107,7 @@ def _read_rows(text: Text, *, header: Header, word_tests: Sequence[WordsMatter],
     names, width = header.names, len(header.names)
     reader = make_reader(islice(text.lines(), header.ends, None), header.delimiter, width)
     named = [place for place, name in enumerate(names) if name] or [0]
+    are_quantities = [is_known_name(name, (QUANTITY, STOCK)) for name in names]
     first, middle, last = named[0], named[len(named) // 2], named[-1]  # enough to notice a repeated header
     before, strip, new = 0, str.strip, tuple.__new__
     while not text.ended:
@@ -115,7 +116,7 @@ def _read_rows(text: Text, *, header: Header, word_tests: Sequence[WordsMatter],
                 line, before = before + 1 + header.ends, reader.line_num
                 cells = list(map(strip, found))
                 if text.name and NUMBER_MARK in "".join(cells):
-                    cells[:width] = map(read_marked, cells, word_tests)
+                    cells[:width] = map(read_marked, cells, word_tests, are_quantities)
                 filled = len(cells) - cells.count("")
                 if not filled:
                     continue

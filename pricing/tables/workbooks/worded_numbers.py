@@ -13,6 +13,7 @@ from pricing.money.currency_marks import is_common_currency
 
 NUMBER_MARK = "\ufdd0"  # Unicode reserves it for a program's own use
 _MARKED_NUMBER = re.compile(f"{NUMBER_MARK}[^{NUMBER_MARK}]*{NUMBER_MARK}")
+_TIMES = re.compile(r"[x×] ?[0-9]", re.IGNORECASE)
 _DIGIT = re.compile(r"[0-9]")
 WordsMatter = Callable[[str], bool]  # whether a format's words can change what a number means
 
@@ -27,13 +28,19 @@ def mark_number(shown: str, number: str) -> str:
     return f"{shown}{NUMBER_MARK}{number}{NUMBER_MARK}"
 
 
-def read_marked(cell: str, words_matter: WordsMatter) -> str:
-    """Returns a cell as it is shown, or its bare number if the words do not matter."""
+def read_marked(cell: str, words_matter: WordsMatter, is_quantity: bool = False) -> str:
+    """Returns a cell as it is shown, or its bare number if the words do not matter.
+
+    A format gives “x 75cl” to any quantity, so that is kept apart: “3 x 75cl” would be read as a case of three.
+    """
     shown, _, marked = cell.partition(NUMBER_MARK)
     number = marked.rstrip(NUMBER_MARK)
-    if not number or words_matter(_remove_number(shown, number)):
+    if not number:
         return shown
-    return number
+    words = _remove_number(shown, number)
+    if not words_matter(words):
+        return number
+    return f"{number} ({words})" if is_quantity and _TIMES.match(words) else shown
 
 
 def as_shown(text: str) -> str:

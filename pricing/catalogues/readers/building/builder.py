@@ -41,6 +41,7 @@ from pricing.catalogues.readers.cells.sales import (
 )
 from pricing.catalogues.readers.cells.sizes import add_unit, are_units
 from pricing.catalogues.readers.cells.tax import override, read_tax_cell, to_fields
+from pricing.catalogues.readers.columns.counts import SEVERAL_CASES
 from pricing.catalogues.readers.columns.drinks import Categories
 from pricing.catalogues.readers.columns.guesses import guess_columns
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, KINDS, ColumnNames, kind_chosen_for, kinds_named
@@ -58,9 +59,11 @@ from pricing.catalogues.readers.rows import (
     is_no_id,
     validate,
 )
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.details import find_years, has_year_only_in_remarks
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
 from pricing.tables.headers import PER_CASE, read_name
+from pricing.tables.kinds import ONE_MAGNUM, count_magnums
 from pricing.tables.limits import UnreadableFileError
 from pricing.tables.price_words import WordedPrice, split_price_words
 from pricing.tables.sheets import Row, Sheet, describe_width
@@ -218,7 +221,7 @@ class RowBuilder:
         if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
             fields["price"] = cells[self.case_place]  # sold only by the case
             unit = PriceUnit(PER_CASE, unit.pack)
-        terms = self.context.terms
+        terms, worded = self.context.terms, None
         if not fields["price"][-1:].isdigit() and (worded := _read_price_words(fields["price"], unit)):
             fields["price"] = worded.amount
             unit = PriceUnit(worded.per or unit.per, unit.pack)
@@ -235,7 +238,7 @@ class RowBuilder:
         self._identify_product(fields, cells, unit)
         if cells[self.sale_place] or cells[self.expiry_place]:
             try:
-                fields["price"], fields["ends_at"] = self._current_price(fields["price"], cells)
+                fields["price"], fields["ends_at"] = self._current_price(fields["price"], cells, worded)
             except UnclearDatesError as error:
                 return RejectedRow(line, ColumnKind.SALE_DATES, str(error), fields["source_id"])
         if cells[self.quantity_place] or cells[self.cases_place]:
@@ -248,11 +251,12 @@ class RowBuilder:
             fields["tax"], fields["terms"] = to_fields(terms)
         raw = RawRow._make((line, *fields.values()))
         raw = self._check_case(raw, cells, name, unit)
+        names_size = (worded and worded.size_ml) or count_magnums(raw.availability)
         # A fast check for almost all rows.
         is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
-        if is_short and raw.title and not is_no_id(raw.source_id):
+        if is_short and raw.title and not is_no_id(raw.source_id) and not names_size:
             return raw
-        return validate(raw)
+        return _compare_sizes(raw, worded) if names_size else validate(raw)
 
     def unapplied_footer(self) -> str:
         """Returns a line below the last row that says something new about the prices, or ""."""
@@ -386,12 +390,14 @@ class RowBuilder:
             pack = unit.pack
         return size_in_ids.write_cells(self.size_column.size(cells.size) or cells.section_size, pack, title, unit.per)
 
-    def _current_price(self, regular: str, cells: list[str]) -> tuple[str, str]:
+    def _current_price(self, regular: str, cells: list[str], words: WordedPrice | None) -> tuple[str, str]:
         """Returns the sale price within its dates or else the regular one, and its end. Raises UnclearDatesError."""
         dates = cells[self.place(ColumnKind.SALE_DATES)]
         begins = cells[self.place(ColumnKind.SALE_BEGINS)]
         ends = cells[self.place(ColumnKind.SALE_ENDS)]
         sale, period = cells[self.sale_place], dates or join_dates(begins, ends)
+        if words and (worded := split_price_words(sale)) and worded._replace(amount=words.amount) == words:
+            sale = worded.amount  # it only repeats the words of the regular price
         ends_at = find_end(sale=sale, dates=period, expiry=cells[self.expiry_place], now=self.now)
         return current_price(regular, sale, period, self.now), ends_at
 
@@ -430,6 +436,16 @@ class RowBuilder:
             )
             return RejectedRow(row.line, self.last_field, reason)
         return None
+
+
+def _compare_sizes(row: RawRow, price: WordedPrice | None) -> RawRow | RejectedRow:
+    """Checks a row whose price or stock names a size, as in “25 €/75cl” and “3 Magnums”. It must be the row's own."""
+    packing = read_details(row).packing or Packing(1, BOTTLE_ML)
+    if price and price.size_ml not in (None, packing.size_ml):
+        return RejectedRow(row.line, ColumnKind.PRICE, labels.PRICE_FOR_OTHER_SIZE, row.source_id)
+    if packing == ONE_MAGNUM:
+        row = row._replace(availability=count_magnums(row.availability) or row.availability)
+    return validate(row)
 
 
 def _read_price_words(price: str, unit: PriceUnit) -> WordedPrice | None:
@@ -476,6 +492,8 @@ class TableFormat:
         for answers in settings.sheet_answers.values():
             chosen += answers.get("unanswered", {}).items()
         own = [kind_chosen_for(normalize_name(name), kind) for name, kind in chosen if normalize_name(name)]
+        if not self.is_documented:  # `sort_counts` finds these columns only by their bare numbers
+            own += [kind_chosen_for(name, ColumnKind.CASES) for name in SEVERAL_CASES]
         sheet = Sheet(text, (*self.kinds, *own), delimiter=settings.delimiter, fixed=self.fixed)
         return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)
 

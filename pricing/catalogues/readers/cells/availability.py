@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
+from pricing import labels
 from pricing.tables.headers import BOTTLE, COUNTED_CASE, PIECE
 from pricing.tables.kinds import split_names
 from pricing.text import fold
@@ -60,6 +61,8 @@ _STOCK = re.compile(
     r"(?P<sign>[<>]?)\s*(?P<number>-?[1-9][0-9]{0,2}(?:[.,'’ ][0-9]{3})+|-?[0-9]{1,9})(?:[.,]0+)?\s*\+?"
     rf"\s*(?P<case>(?:{COUNTED_CASE})\b)?\s*(?P<words>[^0-9]*)"
 )
+BOTTLES_IN_EACH = re.compile(r"(?<=[0-9]) ?[x×] ?(?:3|6|12|24)$", re.IGNORECASE)  # of “3 x 6” cases
+_WORDS_AFTER_NUMBER = re.compile(r"[0-9]+ (.{1,40})")
 
 
 class UnclearAvailabilityError(Exception):
@@ -69,6 +72,8 @@ class UnclearAvailabilityError(Exception):
 def is_available(text: str) -> bool:
     """Reads a word or a number of bottles. An empty text means yes. Raises UnclearAvailabilityError."""
     available, _ = _read(text)
+    if available is None and (found := _WORDS_AFTER_NUMBER.fullmatch(text)):
+        raise UnclearAvailabilityError(labels.UNKNOWN_STOCK_WORDS.format(words=found[1]))
     if available is None:
         raise UnclearAvailabilityError(
             "The availability is unclear. Write “in stock”, “out of stock” or the number of bottles."
@@ -130,6 +135,7 @@ def add_quantity(availability: str, quantity: str) -> str:
 
 def add_cases(bottles: str, cases: str) -> str:
     """Returns the stock of a row that counts loose bottles and whole cases. A case says no number of bottles."""
+    cases = BOTTLES_IN_EACH.sub("", cases)
     if read_quantity(cases) and not read_quantity(bottles):
         return f"{read_quantity(cases)} cases"
     return bottles or cases

@@ -38,6 +38,7 @@ NO_PRICE_WORDS = frozenset(
     }
 )
 _ERROR = re.compile(r"#(?:[^\W\d_]+(?:/[^\W\d_]+|/0)?[!?]?|#+)")
+_TWO_NUMBERS = re.compile(r"[0-9][.,'’\s]*[^0-9.,'’\s][^0-9]*[0-9]")
 _NOTHING = re.compile(r"[0., '-]*")
 
 
@@ -57,7 +58,7 @@ def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "cur
     if cell is None:
         if is_no_price(text):
             return None
-        raise InvalidPriceError("This is not a price.")
+        raise InvalidPriceError(labels.SEVERAL_NUMBERS if _TWO_NUMBERS.search(text) else "This is not a price.")
     if cell.is_negative:
         raise InvalidPriceError("The price is negative.")
     digits = re.sub(r"[^0-9]", "", cell.number)
@@ -124,7 +125,8 @@ def read_currency(text: str, *, row_currency: str, default: str) -> str:
     possible = possible_currencies(row_currency, own=default) if row_currency else None
     cell = split_amount(text)
     for sign in cell.signs if cell else ():
-        named = possible_currencies(sign, own=default)
+        if not (named := currencies_of(sign, own=default)):
+            raise InvalidCurrencyError(labels.UNKNOWN_PRICE_WORDS.format(words=sign[:40]))
         possible = named if possible is None else possible & named
         if not possible:
             raise InvalidCurrencyError("The price has a different currency from its row, or two currencies.")

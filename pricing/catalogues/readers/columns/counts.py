@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from pricing.catalogues.readers.cells.availability import read_quantity
+from pricing.catalogues.readers.cells.availability import BOTTLES_IN_EACH, read_quantity
 from pricing.catalogues.readers.cells.packs import MAX_USUAL_PACK, is_pack
 from pricing.catalogues.readers.cells.price_units import read_unit_cell
 from pricing.catalogues.readers.options import ColumnKind
@@ -21,6 +21,7 @@ USUAL_PACKS = frozenset({1, 3, 6, 12, 24})
 BOTTLES = (*(name for name in kinds.QUANTITY.names if kinds.STOCK.rank(name) is None), "units", "btl qty", "bts")
 ONE_CASE = split_names("case, cs, case qty, carton, karton, kiste, caisse, caja, cassa, cartone, doos, kasse")
 CASES = (*kinds.CASES.names, *ONE_CASE, "no of cases", "kartons", "cartoni", "packs")
+SEVERAL_CASES = tuple(name for name in CASES if name not in (*ONE_CASE, "dozen"))  # the others may be above prices
 PRICE_PER = split_names(
     """per, pro, je, par, por, price per, priced per, preis pro, preis je, prix par, prezzo per, precio por, prijs per,
     pris per, price for, price unit, price basis, pricing unit, preiseinheit, sold as, sold per, sold by, vendu par"""
@@ -80,7 +81,18 @@ def sort_counts(columns: list[Column], sheet: Sheet) -> list[Column]:
         counts = {read_quantity(cell) or 0 for cell in sheet.values(column.place)}
         if counts != {1}:
             columns[column.place] = _sort_count(column, counts, others, sheet)
+    for column in others:
+        if not column.kind and _counts_filled_cases(column, sheet.values(column.place)):
+            is_clear = any(other.kind == ColumnKind.PRICE and other.per for other in others)
+            cases = Column(column.place, column.name, ColumnKind.CASES, evidence=Evidence.NAME)
+            columns[column.place] = cases if is_clear else replace(cases, resembles=ColumnKind.PACK, tied=True)
     return _keep_one_of_each(columns)
+
+
+def _counts_filled_cases(column: Column, cells: list[str]) -> bool:
+    """Returns True for “3 x 6” below “Cases”. The price may be for such a case."""
+    counts = [BOTTLES_IN_EACH.sub("", cell) for cell in cells]
+    return read_name(column.name).whole in CASES and counts != cells and most(counts, is_count)
 
 
 def _has_unclear_name(column: Column, cells: list[str]) -> bool:

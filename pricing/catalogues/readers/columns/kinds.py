@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from pricing.catalogues.readers.cells.availability import is_sold_out, is_stock, is_stock_word
+from pricing.catalogues.readers.cells.availability import BOTTLES_IN_EACH, is_sold_out, is_stock, is_stock_word
 from pricing.catalogues.readers.cells.packs import is_pack_cell
 from pricing.catalogues.readers.cells.tax import read_tax_cell
 from pricing.catalogues.readers.options import ColumnKind
@@ -64,6 +64,10 @@ def _is_terms(cell: str) -> bool:
 
 def _changes_stock(words: str) -> bool:
     return kinds.names_size_or_case(words) or is_sold_out(words) or words.startswith("<")
+
+
+def _fills_cases(words: str) -> bool:
+    return bool(BOTTLES_IN_EACH.search(f"1 {words}"))
 
 
 TAX = Kind(
@@ -173,7 +177,7 @@ KINDS: tuple[Kind, ...] = (
         + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
         words_matter=_changes_stock,
     ),
-    Kind(ColumnKind.CASES, "Cases in stock"),
+    Kind(ColumnKind.CASES, "Cases in stock", words_matter=_fills_cases),
     Kind(
         ColumnKind.PUBLISHED,
         "Published or status",

@@ -2,7 +2,10 @@
 
 import pytest
 
-from tests.helpers.catalogues.reading import take, workbook
+from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.row_interpreter import interpret
+from pricing.money.number_format import NumberStyle
+from tests.helpers.catalogues.reading import NOW, take, workbook
 from tests.helpers.catalogues.small_lists import ASKS, case, cases, choose, lines, read_offers
 
 IN_BOND = "in bond, tax excluded"
@@ -123,3 +126,87 @@ def test_a_persons_choice_and_a_unit_of_volume_count_more_than_a_columns_name():
     data = workbook(rows, formats={"A2": '"W-"0000', "C2": '"from "0', "D2": '0" cl"'})
     [row] = take(data, columns={"source_id": "Fach", "price": "Code"}).raw
     assert (row.source_id, row.price, row.size) == ("42", "from 25", "150 cl")
+
+
+@cases(
+    case("btle", priced("25 €/btle", "6 x 75cl"), "25 for 750 ml"),
+    case("cadauno", priced("€ 25 cad."), "25 for 750 ml"),
+    case("cadauno alone", priced("25 cad."), "25 for 750 ml"),
+    case("cadauno of a case", priced("25 cad.", "6 x 75cl", "Case price"), "rejected: currency"),
+    case("Canadian dollars", priced("25 CAD each"), "25 CAD for 750 ml"),
+    case("the row's size", priced("25 €/75cl"), "25 for 750 ml"),
+    case("a bottle of the row's size", priced("25 €/75 cl Fl.", "6 x 75cl"), "25 for 750 ml"),
+    case("a magnum", priced("50 € pro Fl. 1,5 l", "150cl"), "50 for 1500 ml"),
+    case("no size but the usual one", priced("25 €/0,75 l", ""), "25 for 750 ml"),
+    case("no size but an unusual one", priced("50 €/150cl", ""), "rejected: price"),
+    case("another size", priced("25 €/75cl", "150cl"), "rejected: price"),
+    case("another size in the title", "Wine;Price | Barolo 2019 Magnum;25 €/75cl", "rejected: price"),
+    case("a litre", priced("33 €/1 l"), "rejected: price"),
+    case("a case", priced("150 €/6x75cl"), "rejected: price"),
+    case("a pack in place of a price", priced("6/75cl"), "rejected: price"),
+    case("no currency", priced("25 /75cl"), "25 for 750 ml"),
+    case("a size without “per”", priced("25 € 75cl"), "rejected: price"),
+    case("a sale in the same words", "Wine;Price;Sale price | Barolo 2019;25 €/75cl;20 €/75cl", "20 for 750 ml"),
+    case("a sale of a half", "Wine;Price;Sale price | Barolo 2019;25 €/75cl;15 €/37,5cl", "rejected: price"),
+    case("magnums in stock", "Wine;Size;Stock;Price | Barolo 2019;150cl;3 Magnums;50", "50 for 1500 ml, 3 in stock"),
+    case("no magnums in stock", "Wine;Stock;Price | Barolo 2019 Magnum;0 Magnums;50", "sold out"),
+    case("magnums of a bottle", "Wine;Size;Stock;Price | Barolo 2019;75cl;3 Magnums;50", "rejected: availability"),
+    case("magnums without a size", "Wine;Stock;Price | Barolo 2019;3 Magnums;50", "rejected: availability"),
+    case("magnums of a case", "Wine;Size;Stock;Price | Barolo 2019;6x150cl;3 Magnums;50", "rejected: availability"),
+)
+def test_a_unit_beside_a_number_counts_if_it_is_that_of_the_row(data, settings, expected):
+    assert read_offers(data, **settings) == expected
+
+
+@pytest.mark.slow
+def test_a_label_in_a_number_format_costs_no_row():
+    codes = ['"nur "0', '"Preis: "0" €"', '"Eur. "0', '0" Eur."', '"Price USD "0', '"nur ab "0', '"Preis alt: "0']
+    rows = [["Wine", "Price"], *([f"Barolo {2000 + number}", 25] for number in range(len(codes)))]
+    data = workbook(rows, formats={f"B{line}": code for line, code in enumerate(codes, 2)})
+    assert read_offers(data) == [*["25 for 750 ml"] * 4, "25 USD for 750 ml", *["rejected: currency"] * 2]
+
+
+@pytest.mark.parametrize(
+    ("price", "stock", "cause"),
+    [("from 25", "3", "“from”"), ("25 (2024)", "3", "more than one number"), ("25", "3 reserved", "“reserved”")],
+)
+def test_a_rejection_names_the_words_that_caused_it(price, stock, cause):
+    [row] = take(lines(f"Wine;Price;Stock | Barolo 2019;{price};{stock}")).raw
+    assert cause in interpret(row, FileSettings(currency="EUR"), NumberStyle.of_setting("."), NOW).reason
+
+
+def counted(header, code, price="Price"):
+    rows = [["Wine", header, price], ["Barolo 2019", 3, 240], ["Chablis 2019", 0, 120]]
+    return workbook(rows, formats={"B2": code, "B3": code})
+
+
+@pytest.mark.slow
+def test_we_ask_about_cases_whose_number_format_counts_their_bottles():
+    data = counted("Cases", '0" x 6"')
+    assert read_offers(data)[-1] == ASKS
+    assert read_offers(data, chosen_columns=choose(cases="cases")) == ["240 for 750 ml", "sold out"]
+    assert read_offers(counted("Cases", '0" x 6"', "Bottle price")) == ["240 for 750 ml", "sold out"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("header", "offer"), [("Quantity", "rejected: availability"), ("Size", "240 for 3 x 750 ml")])
+def test_a_number_format_turns_no_quantity_into_a_case(header, offer):
+    assert read_offers(counted(header, '0" x 75cl"'))[0] == offer
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("code", ['0" cs"', '0" (6)"', '0" x 75cl"'])
+def test_other_words_leave_a_number_of_cases_as_it_is(code):
+    assert read_offers(counted("Cases", code)) == ["240 for 750 ml", "sold out"]
+
+
+@pytest.mark.parametrize("cell", ["33,33 €/1 l", "3,33 €/100 ml"])
+def test_a_column_with_prices_for_comparison_is_no_rival_of_the_price(cell):
+    assert read_offers(lines(f"Wine;Preis;Preisangabe | Barolo 2019;25;{cell}")) == ["25 for 750 ml"]
+
+
+@pytest.mark.slow
+def test_cadauno_is_no_canadian_dollar():
+    rows = [["Wine", "Price"], ["Barolo 2019", 25], ["Chablis 2019", 25], ["Rioja 2019", 25]]
+    data = workbook(rows, formats={"B2": '0" Cad."', "B3": '0" CAD."', "B4": '0" eur."'})
+    assert read_offers(data) == ["25 for 750 ml", "rejected: currency", "25 for 750 ml"]
