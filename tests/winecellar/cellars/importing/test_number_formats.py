@@ -58,3 +58,49 @@ def test_a_price_may_have_a_local_sign_of_the_cellars_currency():
     content = workbook([["Wine", "Quantity", "Price"], ["Vietti Barolo 2019", 1, 120]], formats={"C2": '"S/"0.00'})
     [lot] = make_plan(preview_file(cellar=own, file_name="cellar.xlsx", content=content, now=NOW)).parsed.lots
     assert (lot.details.paid, lot.details.paid_currency) == (120, "PEN")
+
+
+@pytest.mark.parametrize(
+    ("size", "price", "paid"),
+    [("75cl", "24 €/75cl", 24), ("150cl", "24 €/75cl", None), ("6 x 75cl", "24 €/75cl", None), ("", "€ 24 cad.", 24)],
+)
+def test_a_price_for_a_size_counts_only_for_such_a_bottle(size, price, paid):
+    parsed = table("Wine,Quantity,Size,Price", f"Vietti Barolo 2019,1,{size},{price}")
+    assert (parsed.lots[0].details.paid, bool(parsed.left_out)) == (paid, paid is None)
+
+
+@pytest.mark.parametrize("header", ["Price paid (each)", "Per bottle", "Total"])
+def test_prices_with_known_words_are_found_under_any_name(header):
+    [lot] = table(f"Wine,Quantity,{header}", "Vietti Barolo 2019,1,24 € inkl. MwSt.").lots
+    assert lot.details.paid == 24
+
+
+def test_a_total_with_known_words_is_still_told_from_the_price_of_a_bottle():
+    parsed = table("Wine,Quantity,Cost,Unit", "Vietti Barolo 2019,3,£72 IB,£24 IB", "Muga Rioja 2019,2,£18 IB,£9 IB")
+    assert [lot.details.paid for lot in parsed.lots] == [24, 9]
+
+
+@pytest.mark.parametrize("header", ["Price paid (each)", "Per bottle", "Total", "Value today"])
+def test_we_say_why_we_left_out_a_column_of_prices(header):
+    parsed = table(f"Wine,Quantity,{header}", "Vietti Barolo 2019,1,from 24 €")
+    assert f"We didn’t use “{header}”, because we can’t read “from 24 €” as a price." in parsed.questions
+
+
+@pytest.mark.parametrize(("header", "cell"), [("Purchase notes", "a gift"), ("Remarks 2", "from 24 €")])
+def test_we_say_nothing_of_other_columns(header, cell):
+    parsed = table(f"Wine,Quantity,{header}", f"Vietti Barolo 2019,1,{cell}")
+    assert not any("as a price" in question for question in parsed.questions)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("code", "lots"), [('0" x 75cl"', [(3, 24)]), ('0" x 150cl"', [])])
+def test_a_number_format_turns_no_quantity_into_a_case(code, lots):
+    rows = [["Wine", "Quantity", "Price"], ["Vietti Barolo 2019", 3, 24]]
+    parsed = read(workbook(rows, formats={"B2": code, "C2": '"nur "0'}))
+    assert [(lot.quantity, lot.details.paid) for lot in parsed.lots] == lots
+
+
+@pytest.mark.parametrize(("size", "lots"), [("150cl", [(3, 1500, 50)]), ("75cl", []), ("6 x 150cl", [])])
+def test_a_quantity_of_magnums_counts_in_the_row_of_a_magnum(size, lots):
+    parsed = table("Wine,Size,Quantity,Price", f"Vietti Barolo 2019,{size},3 Magnums,50")
+    assert [(lot.quantity, lot.details.size_ml, lot.details.paid) for lot in parsed.lots] == lots

@@ -67,11 +67,11 @@ class Formats(NamedTuple):
 
 
 class DetailsReader:
-    """Reads the rows of one sheet. `line` is that of the current one."""
+    """Reads the rows of one sheet. `line` and `size_ml` are those of the current one."""
 
     def __init__(self, sheet: KeptSheet, parsed: ParsedFile, formats: Formats) -> None:
         self.layout, self.parsed, self.formats = sheet.layout, parsed, formats
-        self.line = 0
+        self.line, self.size_ml = 0, BOTTLE_ML
         self.program = program = sheet.layout.program
         self.columns = {column.kind: column for column in reversed(sheet.used)}
         parsed.fields.update(name for kind in self.columns for name in FIELDS_OF_KIND.get(kind, (kind,)))
@@ -180,10 +180,12 @@ class DetailsReader:
 
     def price(self, kind: str, cell: str, currency: str, bottles: int = 1) -> Price:
         """Returns the price of one bottle, if the cell has that of several."""
-        return self.field(kind, self._price, kind, cell, currency, bottles, default=NO_PRICE) if cell else NO_PRICE
+        if not cell:
+            return NO_PRICE
+        return self.field(kind, self._price, kind, cell, currency, bottles, self.size_ml, default=NO_PRICE)
 
-    def _parse_price(self, kind: str, cell: str, row_currency: str, bottles: int) -> Price:
-        cell = price_cells.drop_known_words(cell, bottles)
+    def _parse_price(self, kind: str, cell: str, row_currency: str, bottles: int, size_ml: int) -> Price:
+        cell = price_cells.drop_known_words(cell, bottles, size_ml)
         parse = self._market_amount if kind in MARKET_KINDS else self._amount
         amount = price_cells.to_price(parse(cell), cell, bottles)
         if amount is None:

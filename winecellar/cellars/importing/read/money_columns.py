@@ -20,6 +20,7 @@ from statistics import median, pstdev
 from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence, most
 from pricing.tables.headers import BOTTLE, PER, PER_BOTTLE, PER_CASE, PER_LITRE, HeaderName, read_name
+from pricing.tables.price_words import drop_price_words
 from winecellar.cellars.bottles.cells import RowError
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
@@ -215,12 +216,19 @@ class _Chooser:
             self.questions.append(question.format(column=money.column.title))
 
 
+def may_name_price(column: Column) -> bool:
+    """Returns whether the header of an unused column is one that we take for money if its cells are amounts."""
+    name = read_name(column.name)
+    is_sum_or_unit = name.bare in (*SUM_WORDS, *kinds.UNIT_PRICE.words)
+    return not name.is_date and (column.resembles in TOPICS or name.is_price_without_word or is_sum_or_unit)
+
+
 def _is_money(column: Column, sheet: WholeSheet) -> bool:
     if column.kind:
         return column.kind in TOPICS
     if read_name(column.name).is_date:
         return False
-    return bool(column.name) and most(sheet.values(column.place), kinds.is_amount)
+    return bool(column.name) and most(sheet.values(column.place), kinds.is_price)
 
 
 def _rank_candidate(column: Column) -> tuple[bool, bool, Evidence]:
@@ -254,7 +262,7 @@ def _parse_amounts(cells: list[str]) -> list[Decimal | None]:
         parse = price_cells.make_amount_parser(amounts, "")
         for cell in amounts:
             with suppress(RowError):
-                amount = parse(cell)
+                amount = parse(drop_price_words(cell))
                 amounts[cell] = amount if amount and 0 < amount < MAX_AMOUNT else None
     return [amounts[cell] for cell in cells]
 

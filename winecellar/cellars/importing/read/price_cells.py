@@ -14,7 +14,7 @@ from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
 from pricing.money.number_format import NumberStyle, UnclearNumbersError, count_decimals, detect_numbers
 from pricing.tables.headers import PER_CASE
-from pricing.tables.price_words import split_price_words
+from pricing.tables.price_words import drop_price_words, split_price_words
 from winecellar.cellars.bottles.cells import EMPTY_WORDS, RowError, quote
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
@@ -37,10 +37,10 @@ def to_price(amount: Decimal | None, cell: str, bottles: int = 1) -> Decimal | N
     return price or None
 
 
-def drop_known_words(cell: str, bottles: int) -> str:
+def drop_known_words(cell: str, bottles: int, size_ml: int) -> str:
     """Drops words such as “incl. VAT” or “each” from the price of so many bottles, unless they may contradict that."""
     worded = split_price_words(cell)
-    if worded is None or worded.per == PER_CASE:
+    if worded is None or worded.per == PER_CASE or worded.size_ml not in (None, size_ml):
         return cell
     if bottles > 1 and (worded.per or worded.says_each):
         return cell
@@ -48,7 +48,7 @@ def drop_known_words(cell: str, bottles: int) -> str:
 
 
 def has_currency(cell: str) -> bool:
-    parts = split_amount(cell)
+    parts = split_amount(drop_price_words(cell))
     return bool(parts and parts.signs)
 
 
@@ -86,7 +86,8 @@ def make_amount_parser(cells: Collection[str], decimal_sign: str) -> AmountParse
 
     `decimal_sign` is the user's choice, or "" to detect it. Raises UnreadableCellarFileError if that is unclear.
     """
-    style = NumberStyle.of_setting(decimal_sign) if decimal_sign else _detect_style(cells)
+    amounts = [drop_price_words(cell) for cell in cells]
+    style = NumberStyle.of_setting(decimal_sign) if decimal_sign else _detect_style(amounts)
 
     def parse_amount(cell: str) -> Decimal | None:
         if _CLEAR.fullmatch(cell):  # most prices; much faster than `split_amount`

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from pricing.tables.columns import Column, most
-from pricing.tables.kinds import is_count
+from pricing.tables.kinds import is_count, is_price
 from winecellar.cellars.bottles.cells import quote
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.read import column_kinds
+from winecellar.cellars.importing.read.date_cells import is_date
 from winecellar.cellars.importing.read.layout import COUNTING, CellarLayout
+from winecellar.cellars.importing.read.money_columns import may_name_price
 from winecellar.cellars.importing.read.namesakes import ask_about_namesakes
 from winecellar.cellars.importing.read.quantity_cells import may_be_rounded
 from winecellar.cellars.importing.read.sheet_cells import KeptSheet
@@ -42,6 +44,8 @@ def list_questions(kept: KeptSheet, whole: WholeSheet) -> Iterator[str]:
 
 def _ask_about_column(column: Column, layout: CellarLayout, sheet: WholeSheet) -> str:
     """Returns the question about an unused column, or ""."""
+    if may_name_price(column) and (cell := _find_unreadable_price(sheet.values(column.place))):
+        return labels.PRICES_UNREADABLE.format(column=column.title, cell=quote(cell))
     if column.resembles not in FITS or not any(map(FITS[column.resembles], sheet.values(column.place))):
         return ""
     meaning, used = column_kinds.LABELS[column.resembles], layout.find(column.resembles)
@@ -50,3 +54,9 @@ def _ask_about_column(column: Column, layout: CellarLayout, sheet: WholeSheet) -
     if not used and column.resembles in IMPORTANT:
         return labels.COLUMN_RESEMBLES.format(column=column.title, meaning=meaning)
     return ""
+
+
+def _find_unreadable_price(cells: list[str]) -> str:
+    """Returns an example if the cells have numbers with words that we do not know, or else ""."""
+    unreadable = [cell for cell in cells if any(map(str.isdigit, cell)) and not (is_price(cell) or is_date(cell))]
+    return unreadable[0] if len(unreadable) * 2 > len(cells) else ""
