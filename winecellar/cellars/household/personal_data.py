@@ -8,12 +8,13 @@ from typing import Any
 
 from allauth.account.adapter import get_adapter
 from django.db import transaction
+from django.db.models import Q
 
 from winecellar.accounts.models import User
 from winecellar.cellars.household.departures import end_membership, notify
+from winecellar.cellars.household.former_words import forget_words
 from winecellar.cellars.household.selectors import list_user_ids
 from winecellar.cellars.importing.export import export_added_lots
-from winecellar.cellars.importing.undo_notes import forget_words
 from winecellar.cellars.models import Author, Bottle, Cellar, Consumption, Departure, Import, Membership
 from winecellar.cellars.user_cellars import find_cellar, select_cellar
 
@@ -21,7 +22,8 @@ from winecellar.cellars.user_cellars import find_cellar, select_cellar
 def leave_household(*, user_id: int) -> None:
     """Leaves a shared cellar to its other people. Call it in the transaction that erases the user."""
     cellar = _lock_used_cellar(user_id)
-    forget_words(Import.objects.filter(added_by__user=user_id))
+    for author in Author.objects.filter(user=user_id).order_by("cellar_id"):
+        forget_words(cellar_id=author.cellar_id, is_theirs=Q(added_by=author))
     if cellar is None:
         return
     if cellar.owner_id != user_id:

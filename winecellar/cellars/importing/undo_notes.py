@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
-from django.db.models import QuerySet
-
 from winecellar.cellars.importing.apply.notes import Record
 from winecellar.cellars.importing.export import describe_note
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
@@ -48,17 +46,6 @@ def _bring_up_to_date(record: Record, entry: Consumption) -> Record:
     if "alone" in record and entry.bottle_id is None:
         return {"version": Consumption(on=entry.on, **record["alone"]).version}
     return record
-
-
-def forget_words(imports: QuerySet[Import]) -> None:
-    """Deletes the words that these imports keep of notes. An undo then leaves the words in the diary as they are."""
-    for import_ in imports.only("notes", "report").select_for_update(of=("self",)).order_by("pk"):
-        records = [record for record in import_.notes if "alone" not in record and "row" not in record]
-        for record in records:
-            record.get("before", {}).pop("note", None)
-        import_.notes = records
-        import_.report["first_notes"] = []
-        import_.save(update_fields=["notes", "report"])
 
 
 @contextmanager

@@ -16,8 +16,9 @@ from tests.helpers.cast import person
 from tests.helpers.cellars.cast import bottle, cellar
 from tests.helpers.cellars.exports import inventory
 from tests.helpers.cellars.household.cast import DETAILS, accept, browser, download, get, member, opens, post, upload
+from tests.helpers.pasted.checks import run_job
 from winecellar.accounts.personal_data import erase_account
-from winecellar.cellars.models import Author, Bottle, Consumption, Import
+from winecellar.cellars.models import Author, Bottle, Consumption, Import, Membership
 
 pytestmark = pytest.mark.slow
 HEADER = "Wine,Vintage,Quantity,Price,Location\n"
@@ -236,3 +237,82 @@ def test_the_migration_names_who_added_stored_rows_only_where_the_data_shows_it(
         **dict.fromkeys(("Unsigned", "Rewritten")),
     }
     assert not Import.objects.filter(file_name__contains="Bobby").exists()
+
+
+REMARKED = "Wine,Vintage,Quantity,Location,Note\nBarolo,2018,6,{place},{remark}\n"
+
+
+def departs(bob: Client, *, is_erased: bool) -> None:
+    if is_erased:
+        erase_account(user=person("bob"))
+    else:
+        post(bob, "/cellar/household/leave")
+
+
+def deletes_remark(client: Client) -> None:
+    details = DETAILS | {"name": "Barolo", "vintage": "2018", "quantity": "6", "location": "Flat"}
+    post(client, f"/cellar/bottles/{Bottle.objects.get().pk}/edit", **details, note="")
+    assert Bottle.objects.get().note == ""
+
+
+def is_stored(words: str) -> bool:
+    return words in str([*Import.objects.values(), *Bottle.objects.values()])
+
+
+@pytest.mark.parametrize("is_erased", [True, False])
+def test_an_undo_brings_back_no_remark_that_a_former_member_has_replaced(alice: Client, is_erased: bool) -> None:
+    bob = member()
+    imports(bob, REMARKED.format(place="Flat", remark="From Anna"))
+    second = imports(bob, REMARKED.format(place="Shed", remark="A gift"))
+    assert "From Anna" in get(alice, second)
+    departs(bob, is_erased=is_erased)
+    assert not is_stored("From Anna")
+    assert "location from “Flat” to “Shed”; note." in get(alice, second)
+    post(alice, f"{second}/undo")
+    assert Bottle.objects.values_list("location", "note").get() == ("Flat", "A gift")
+
+
+def test_an_undo_still_removes_the_remark_that_a_former_members_import_has_added(alice: Client) -> None:
+    bob = member()
+    imports(bob, REMARKED.format(place="Flat", remark=""))
+    second = imports(bob, REMARKED.format(place="Flat", remark="From Anna"))
+    departs(bob, is_erased=False)
+    post(alice, f"{second}/undo")
+    assert not is_stored("From Anna")
+
+
+@pytest.mark.parametrize("is_erased", [True, False])
+def test_neither_bottles_nor_the_imports_of_others_keep_a_former_members_deleted_remark(
+    alice: Client, is_erased: bool
+) -> None:
+    bob = member()
+    imports(bob, REMARKED.format(place="Flat", remark="From Anna"))
+    deletes_remark(bob)
+    accepts_every_difference(alice, download(alice, "/cellar/export").replace("Flat", "Shed"))
+    assert Bottle.objects.get().location == "Shed"
+    departs(bob, is_erased=is_erased)
+    assert not is_stored("From Anna")
+
+
+def test_the_remarks_of_those_who_stay_can_still_be_restored(alice: Client) -> None:
+    imports(alice, REMARKED.format(place="Flat", remark="From Anna"))
+    second = imports(alice, REMARKED.format(place="Flat", remark="A gift"))
+    departs(member(), is_erased=True)
+    run_job("former-members")
+    assert "From Anna" in get(alice, second)
+    post(alice, f"{second}/undo")
+    assert Bottle.objects.get().note == "From Anna"
+
+
+@pytest.mark.parametrize("state", ["member", "left", "erased"])
+def test_the_upgrade_deletes_the_replaced_remarks_of_those_who_have_gone_before_it(alice: Client, state: str) -> None:
+    bob = member()
+    for remark in ("From Anna", "A gift"):
+        imports(bob, REMARKED.format(place="Flat", remark=remark))
+    deletes_remark(bob)
+    if state != "member":
+        Membership.objects.all().delete()
+    if state == "erased":
+        Author.objects.filter(user=person("bob")).delete()
+    run_job("former-members")
+    assert [is_stored("From Anna"), is_stored("A gift")] == [state == "member"] * 2
