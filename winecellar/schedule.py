@@ -134,6 +134,9 @@ SCHEDULE = [
     # Saves the database to BACKUP_FOLDER, after the night's deletions.
     Job(BACKUP_JOB, "33 4 * * *", deployment_scheduled_jobs.back_up,
         heartbeat=NIGHTLY, time_limit=6 * HOUR),
+    # Notes erased accounts in BACKUP_FOLDER, for a restore after the database was lost.
+    Job("erasure-file", "* * * * *", deployment_scheduled_jobs.save_erasures,
+        heartbeat=6 * HOUR, time_limit=4 * MINUTE, attempts=1),
     # Measures the disks of the database and the backups, for their alarms.
     Job("disk-usage", "*/15 * * * *", deployment_scheduled_jobs.measure_disks,
         heartbeat=3 * HOUR, time_limit=4 * MINUTE),

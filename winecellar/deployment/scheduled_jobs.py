@@ -1,4 +1,4 @@
-"""Runs the nightly backup, and measures the disks."""
+"""Runs the nightly backup, notes erasures beside it, and measures the disks."""
 
 from __future__ import annotations
 
@@ -56,6 +56,12 @@ def _list_own_backups() -> list[str]:
     """Returns the names of the files that this job has written, also under an earlier release or on another machine."""
     files = JobRun.objects.filter(job=BACKUP_JOB, counts__has_key="file").values_list("counts__file", flat=True)
     return [Path(file).name for file in files]
+
+
+def save_erasures(run: Run) -> None:
+    """Notes the erasures beside the backups, since a web server may be unable to write there."""
+    oldest = database.now() - settings.ERASURE_RETENTION
+    erasure_file.add_missing(Erasure.objects.filter(erased_at__gte=oldest).order_by("erased_at"))
 
 
 def measure_disks(run: Run) -> None:

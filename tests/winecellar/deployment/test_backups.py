@@ -20,10 +20,11 @@ from jobs.models import JobRun
 from tests.helpers.cast import person
 from tests.helpers.deployment.doctor import assert_names
 from tests.helpers.deployment.roles import As
+from tests.helpers.pasted.checks import run_job
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data import erase_account
 from winecellar.deployment import scheduled_jobs
-from winecellar.deployment.backups import erasures, folder, programs, saving
+from winecellar.deployment.backups import erasure_file, erasures, folder, programs, saving
 from winecellar.deployment.backups.archive import open_archive
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.database_roles import Role
@@ -130,6 +131,28 @@ def test_erasures_are_known_beside_the_backups_after_the_database_is_lost(
     settings.ERASURE_RETENTION = timedelta(0)
     scheduled_jobs.back_up(MagicMock())
     assert restore(timezone.now() - timedelta(hours=1)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.django_db
+def test_the_scheduler_notes_the_erasures_that_the_web_server_could_not(
+    settings: Any, tmp_path: Path, django_capture_on_commit_callbacks: Any
+) -> None:
+    numbers = [person(name).pk for name in ("alice", "bob")]
+    for number, place in zip(numbers, (tmp_path, tmp_path / "missing"), strict=True):
+        settings.BACKUP_FOLDER = place
+        with django_capture_on_commit_callbacks(execute=True):
+            erase_account(user=User.objects.get(pk=number))
+    scheduled_jobs.save_erasures(MagicMock())
+    assert not settings.BACKUP_FOLDER.exists()
+
+    settings.BACKUP_FOLDER = tmp_path
+    Erasure.objects.create(number=0, joined_at=NOW, erased_at=timezone.now() - 2 * settings.ERASURE_RETENTION)
+    before = [each.number for each in erasure_file.read()]
+    assert set(before) == {numbers[0]}
+    run_job("erasure-file")
+    scheduled_jobs.save_erasures(MagicMock())
+    assert [each.number for each in erasure_file.read()] == [*before, numbers[1]]
 
 
 @pytest.mark.django_db

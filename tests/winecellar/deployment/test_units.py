@@ -46,6 +46,13 @@ def test_a_unit_runs_an_existing_command_as_an_unprivileged_user(unit: Path) -> 
         assert directives[hardening] == ["yes"], hardening
 
 
+@pytest.mark.parametrize("name", ["winecellar.service", "winecellar-scheduler.service"])
+def test_the_scheduler_may_write_its_backups_and_the_file_of_erasures(name: str) -> None:
+    (state_directory,) = lines(DEPLOY / "systemd" / name)["StateDirectory"]
+    (folder,) = lines(DEPLOY / "common.env.example")["BACKUP_FOLDER"]
+    assert Path(folder).is_relative_to(Path("/var/lib", state_directory))
+
+
 def test_stop_timeouts_are_longer_than_graceful_shutdowns() -> None:
     grace = settings.WORKER_GRACE.total_seconds()
     for unit in ("winecellar.service", "winecellar-worker@.service"):

@@ -24,12 +24,20 @@ NAME = ".erasures"
 
 
 def add(erasures: Iterable[Erasure]) -> None:
-    """Does nothing but log if this process cannot write there, as on a web host without the folder."""
+    """Does nothing but log if this process cannot write there, as in a web server's sandbox. See `add_missing`."""
     try:
         with _open_locked() as file:
             _write(file, erasures)
     except OSError as error:
         log.info("erasure.not_saved_with_backups", reason=error.strerror)
+
+
+def add_missing(erasures: Iterable[Erasure]) -> None:
+    """Adds those that the file lacks. Does nothing on a host without the folder, which has no backups."""
+    saved = {(each.number, each.joined_at, each.erased_at) for each in read()}
+    missing = [each for each in erasures if (each.number, each.joined_at, each.erased_at) not in saved]
+    if missing and _path().parent.is_dir():
+        add(missing)
 
 
 def read() -> list[Erasure]:
