@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import F, Q
 
 from pricing import labels
 from pricing.listings import state, wine_offers
@@ -16,10 +16,12 @@ from pricing.listings.state import (
     listing_details,
 )
 from pricing.listings.wine_offers import EndedListing, lock_wines
-from pricing.models import Listing, Merchant
+from pricing.models import AnyOffer, Listing, Merchant
 from pricing.names import matching
 from pricing.names.listed import ListedPrice, MatchedBy
-from pricing.offers.services import record_observations
+from pricing.offers.services import INSTANT, record_observations
+
+SAME_FILE = timedelta(seconds=10)  # each row of a file counts as a microsecond later
 
 
 class MismatchError(Exception):
@@ -58,7 +60,7 @@ def match(
             details,
             listing.price,
             listing.currency,
-            listing.occurred_at,
+            listing.occurred_at if old_wine_id else _time_after_lapse(listing, listing.occurred_at),
             quantity=listing.quantity,
         )
         if reason := find_kept_reason(listing, price):
@@ -70,6 +72,14 @@ def match(
             now=now,
         )
         return ListingResult(listing.source_id, outcome, None)
+
+
+def _time_after_lapse(listing: Listing, at: datetime) -> datetime:
+    """Returns the time for a listing's price. If our doubt about it has let the offer lapse, that is just afterwards."""
+    offers = AnyOffer.objects.filter(merchant=listing.merchant_id, wine=listing.wine_id, terms=listing.terms)
+    lapsed = offers.filter(withdrawn_at=F("lapsed_at"), seen_at__range=(at, at + SAME_FILE))
+    seen_at = lapsed.values_list("seen_at", flat=True).first()
+    return seen_at + INSTANT if seen_at else at
 
 
 def unmatch(listing: Listing, *, unclear: str, now: datetime) -> None:

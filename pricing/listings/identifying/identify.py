@@ -19,6 +19,7 @@ from pricing.listings import state
 from pricing.listings.identifying import wine_store
 from pricing.listings.identifying.known_producers import is_by_known_producer
 from pricing.listings.identifying.known_wines import KnownWines
+from pricing.listings.identifying.original_cases import ClearPrices, is_case_by_title
 from pricing.listings.identifying.same_rows import Alias, AliasSource, ListedRow, RowName
 from pricing.listings.identifying.shop_listings import FindInFile, ShopListings, assume_all_listed
 from pricing.listings.identifying.wines import follow_merges
@@ -52,6 +53,13 @@ class Item(NamedTuple):
     matched_by: str = ""
     row_name: RowName | None = None
     is_case_stated: bool = False  # a field or a person has said that the price is for the whole case, if it is one
+
+    @property
+    def may_be_bottle_from_case(self) -> bool:
+        """Returns whether only other prices can tell what its price under “OWC 6” is for."""
+        if self.is_case_stated or self.listed.wine_id:
+            return False
+        return is_case_by_title(self.listed.title, self.listed.terms.bottles)
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,6 +101,7 @@ class Identifier:
         self.changes = wine_store.WineChanges()
         self._new_families = NewFamilies(self.known.near)
         self._shop = ShopListings(merchant, self.known, in_file)
+        self._clear_prices = ClearPrices(misread_merchant=self.known.misread_merchant)
         self._merged: dict[str, str] = {}  # the wines that replace merged ones whose IDs the merchant sent
         self._shared_barcodes: set[str] = set()
 
@@ -125,6 +134,19 @@ class Identifier:
         self._new_families.join_others()
         return [found[search] for search in searches]
 
+    def find_doubtful_cases(self, items: Sequence[Item]) -> list[Item]:
+        """Returns those of some matched items whose wine's other prices do not show that theirs is for the case."""
+        wine_ids = {item.wine_id for item in items}
+        self.known.load(wine_ids)
+        self._clear_prices.load(wine_ids)
+        products = zip(items, self._make_products(items), strict=True)
+        return [item for item, each in products if self._doubt_case(item, each, self.known.by_id.get(item.wine_id))]
+
+    def _doubt_case(self, item: Item, product: SoughtWine, wine: KnownWine | None) -> str | None:
+        if not item.may_be_bottle_from_case:
+            return None
+        return self._clear_prices.find_doubt(product, item.listed.terms, wine)
+
     def _load_candidates(self, searches: Sequence[_ItemSearch]) -> None:
         """Loads the wines that the items may be, and what else the shop lists as these."""
         items = [search.item for search in searches]
@@ -136,6 +158,8 @@ class Identifier:
         earlier_ids = [item.wine_id for item in items]
         self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *earlier_ids})
 
+        if any(item.may_be_bottle_from_case for item in items):
+            self._clear_prices.load(self.known.by_id)
         self._shop.load({item.source_id for item in items})
         barcodes = {_kept_barcode(item) for item in items} - {""}
         self._shared_barcodes = self._shop.find_shared_barcodes(barcodes)
@@ -172,6 +196,8 @@ class Identifier:
         described, source = product.description, AliasSource(self.merchant.pk or "", product.source_id)
         if wine.vintage_unknown and described.vintage == NON_VINTAGE:
             self.changes.non_vintage.add(wine)
+        if not counts_only_original_case(described.title):
+            self._clear_prices.note(wine, product)
         own = wine.descriptions[0]
         if (described.vintage, described.size_ml) != (own.vintage, own.size_ml):
             described = replace(described, vintage=own.vintage, size_ml=own.size_ml)
@@ -215,6 +241,8 @@ class Identifier:
         if wine is None:
             return None
         matched_by = item.matched_by if wine.id == item.wine_id else MatchedBy.NAME.value
+        if item.price and matched_by != MatchedBy.PERSON and self._doubt_case(item, product, wine):
+            return None
         if row and matched_by != MatchedBy.PERSON:
             aliases = self.known.aliases[wine]
             if row.is_misplaced(wine, aliases):
@@ -232,6 +260,8 @@ class Identifier:
         wines = self._list_possible(item, product, self.known.near(described))
         wine = find(product, [each for each in wines if each.id != item.wine_id])
         if wine is None or (row and row.is_misplaced(wine, self.known.aliases[wine])):
+            return None
+        if item.price and self._doubt_case(item, product, wine):
             return None
         self._correct_colour(wine, described)
         self.note(wine, product)
@@ -352,8 +382,8 @@ class Identifier:
             for candidate in [finding.wine] if finding.wine else finding.doubtful:
                 if doubt := matching.doubt_price(product, listed.terms, candidate):
                     return Identified(unmatched=doubt)
-        if is_case and _may_be_bottle_from_case(item, product, finding.wine):
-            return Identified(unmatched=labels.CASE_PRICE_UNCHECKED)
+        if doubt := self._doubt_case(item, product, finding.wine):
+            return Identified(unmatched=doubt)
         wine = finding.wine
         if wine is None:
             family = self.find_family(product)
@@ -460,13 +490,6 @@ def _kept_barcode(item: Item) -> str:
     """Returns the barcode of a changed listing if that and its vintage have stayed, or else ""."""
     new, old = item.listed, item.before and item.before.listed
     return new.gtin if old and (new.gtin, new.vintage) == (old.gtin, old.vintage) else ""
-
-
-def _may_be_bottle_from_case(item: Item, product: SoughtWine, wine: KnownWine | None) -> bool:
-    """Returns whether nothing tells what a price under “OWC 6” is for."""
-    if item.is_case_stated or not counts_only_original_case(item.listed.title):
-        return False
-    return not (wine and matching.price_factor(product, wine.prices))
 
 
 def _is_sought(item: Item) -> bool:

@@ -58,7 +58,7 @@ class KnownWines:
     """
 
     def __init__(self, *, misread_merchant: str = "") -> None:
-        self._misread_merchant = misread_merchant
+        self.misread_merchant = misread_merchant
         self.by_id: dict[str, KnownWine] = {}
         self.aliases: dict[KnownWine, list[Alias]] = defaultdict(list)
         self._by_key: dict[int, list[KnownWine]] = defaultdict(list)
@@ -93,7 +93,7 @@ class KnownWines:
                 vintage = None if known.vintage_unknown else Vintage(known.vintage)
                 known.add_alias(Description(title, vintage, known.size_ml, *details))
                 self.aliases[known].append(Alias(AliasSource(merchant_id, source_id), known.descriptions[-1]))
-        for wine_id, currency, price in fetch_by_index(LOAD_PRICES, {**ids, "misread": self._misread_merchant}):
+        for wine_id, currency, price in fetch_by_index(LOAD_PRICES, {**ids, "misread": self.misread_merchant}):
             if known := self.by_id.get(wine_id):
                 known.prices.setdefault(currency, []).append(price)
 

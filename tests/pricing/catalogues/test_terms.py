@@ -162,6 +162,92 @@ def test_a_price_is_not_divided_for_the_sake_of_an_original_case_in_its_title(da
     assert (offers(), file.unmatched) == (expected, 0 if expected else 1)
 
 
+def take_unchecked(merchant, price="62"):
+    """Stores a divided price under “OWC 6” that nothing supports, as a release without that check did."""
+    take(merchant, ask(IN_CASE, price, size="6 x 75cl"))
+    assert Listing.objects.get(merchant=merchant, source_id="v1").wine_id
+
+
+def offers_of(merchant):
+    return {each.terms: float(each.price_usd) for each in AnyOffer.objects.filter(merchant=merchant, withdrawn_at=None)}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("other", "expected"),
+    [
+        pytest.param(None, {}, id="nothing to compare"),
+        pytest.param(ask("Château Lestage 2016 75cl", "60"), {}, id="a bottle costs as much"),
+        pytest.param(ask(IN_CASE, "60", size="6 x 75cl"), {}, id="another price with the same doubt"),
+        pytest.param(ask("Château Lestage 2016 75cl", "11"), {"case_6": 10.5}, id="a bottle costs a sixth"),
+        pytest.param(ask("Château Lestage 2016 6 x 75cl", "66"), {"case_6": 10.5}, id="a clear case costs as much"),
+    ],
+)
+def test_a_matched_original_case_is_checked_with_each_price(other, expected):
+    merchant = Merchant.objects.create(pk="mch_a", name="a")
+    take_unchecked(merchant)
+    if other:
+        take(cast.merchant("b", "Shop b"), replace(other, listed=replace(other.listed, wine_id=Wine.objects.get().pk)))
+    for minutes in (1, 2):  # its own lapsed offer does not bring it back
+        take(merchant, ask(IN_CASE, "63", minutes=minutes))
+        assert offers_of(merchant) == expected
+    take(merchant, ask(IN_CASE, "63", minutes=3, id_="v2"))
+    assert offers_of(merchant) == expected, "nor does a new ID"
+    assert Wine.objects.count() == 1
+    assert not AnyOffer.objects.filter(withdrawn_at__isnull=False, lapsed_at=None).exists(), "it has not sold out"
+
+
+@pytest.mark.slow
+def test_an_original_case_that_a_person_has_matched_stays():
+    merchant = Merchant.objects.create(pk="mch_a", name="a")
+    take_unchecked(merchant)
+    take(merchant, ask(IN_CASE, "62", minutes=1))
+    assert offers() == {}
+    services.match(listing_id=Listing.objects.get().pk, wine_id=Wine.objects.get().pk, by="7", now=NOW)
+    assert offers() == {"case_6": 10.33}
+    take(merchant, ask(IN_CASE, "63", minutes=2))
+    take(merchant, ask(f"{IN_CASE} Listrac", "66", minutes=3))
+    assert offers() == {"case_6": 11}
+
+
+@pytest.mark.slow
+def test_a_bottle_in_the_same_batch_supports_a_matched_original_case():
+    merchant = Merchant.objects.create(pk="mch_a", name="a")
+    take_unchecked(merchant)
+    take(merchant, ask(IN_CASE, "63", minutes=1), ask("Château Lestage 2016 75cl", "11", minutes=1, id_="v2"))
+    assert offers() == {"": 11, "case_6": 10.5}
+
+
+@pytest.mark.slow
+def test_the_first_list_after_an_upgrade_checks_an_unchanged_original_case(monkeypatch):
+    merchant = Merchant.objects.create(pk="mch_a", name="a", currency="USD", default_size_ml=750)
+    data = GOOGLE.format(title=IN_CASE, pack="").encode()
+    with monkeypatch.context() as earlier:
+        earlier.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 12)
+        earlier.setattr("pricing.catalogues.row_recorder.asks_about_cases", lambda file: True)
+        taken(merchant, data)
+    assert offers() == {"case_6": 100}
+    assert (taken(merchant, data, hours=1).unmatched, offers()) == (1, {})
+    services.match(listing_id=Listing.objects.get().pk, wine_id=Wine.objects.get().pk, by="7", now=at(2))
+    assert offers() == {"case_6": 100}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "data",
+    [
+        pytest.param(GOOGLE.format(title=IN_CASE, pack=6), id="a feed with the number of bottles"),
+        pytest.param(SHOPIFY.format(title=IN_CASE, size="6 x 75cl"), id="a variant that is a case"),
+        pytest.param(f"Wine,Case price\n{IN_CASE},600\n", id="a table that says it"),
+    ],
+)
+def test_an_original_case_that_its_row_confirms_keeps_its_offer_at_a_new_price(data):
+    merchant = Merchant.objects.create(pk="mch_a", name="a", currency="USD", default_size_ml=750)
+    taken(merchant, data.encode())
+    taken(merchant, data.replace("600", "540").encode(), hours=1)
+    assert offers() == {"case_6": 90}
+
+
 @pytest.mark.slow
 def test_only_the_stock_of_single_bottles_can_be_bought(merchant):
     cast.wine()
