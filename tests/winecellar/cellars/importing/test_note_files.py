@@ -342,3 +342,16 @@ def test_undoing_takes_back_what_a_file_of_drunk_bottles_has_added_unless_it_was
 def test_an_unreadable_like_is_named_and_its_note_is_kept() -> None:
     parsed = read(tabs(NOTES | {"fLikeIt": "Perhaps"}, {}))
     assert ([note.details.liked for note in parsed.notes], list(parsed.left_out)) == ([None], ["fLikeIt"])
+
+
+@pytest.mark.slow
+def test_the_preview_shows_a_deleted_note_before_its_file_restores_it(db: None) -> None:
+    bring(tabs(NOTES, {}))
+    Consumption.objects.all().delete()
+    alice = pages.browser("alice")
+    preview = pages.upload(alice, tabs(NOTES, {}).decode())
+    assert ("Superb" in pages.get(alice, preview), diary()) == (True, [])
+    pages.accept(alice, preview)
+    assert len(diary()) == 1
+    pages.post(alice, f"{preview}/undo")
+    assert diary() == []
