@@ -75,7 +75,7 @@ def match(
 
 
 def _time_after_lapse(listing: Listing, at: datetime) -> datetime:
-    """Returns the time for a listing's price. If our doubt about it has let the offer lapse, that is just afterwards."""
+    """Returns the time for a listing's price. If our doubt about it has let the offer lapse, it follows that."""
     offers = AnyOffer.objects.filter(merchant=listing.merchant_id, wine=listing.wine_id, terms=listing.terms)
     lapsed = offers.filter(withdrawn_at=F("lapsed_at"), seen_at__range=(at, at + SAME_FILE))
     seen_at = lapsed.values_list("seen_at", flat=True).first()
