@@ -23,6 +23,11 @@ NO_SHEET = "Nothing was published. Choose at least one sheet to import."
 
 CHECK_OFFERS = "Nothing has changed yet. Check the preview with your answers, and then publish."
 READ_AGAIN = "The merchant’s settings or prices have changed meanwhile. Check this new preview, and then publish."
+PAGE_OUTDATED = "Nothing was published, since the preview has changed meanwhile. Check it again, and then publish."
+REPLACES_ANSWERS = (
+    "Answers or settings were changed after you opened that page. This preview uses your answers instead. "
+    "Check them before you publish."
+)
 PUBLISHING = "We are publishing “{name}”."
 UNCHANGED = "This list is already published with these answers."
 DISCARDED = "The preview was discarded. Nothing has changed."

@@ -19,6 +19,7 @@ from django.conf import settings
 from jobs.tasks import task_options
 from jobs.tasks.api import task
 from pricing.catalogues import example_offers, files, row_source
+from pricing.catalogues.column_choices import CHOICE_FIELDS
 from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row
 from pricing.catalogues.row_source import CatalogueReader
@@ -31,6 +32,7 @@ BYTES_IN_REQUEST = 1 << 20
 TIME_LIMIT = timedelta(hours=1)  # for CATALOGUE_MAX_ROWS on a slow host
 ROWS_AT_ONCE = 1_000
 MAX_REASONS = 20  # why rows have no offer; further ones are only counted
+ANSWER_FIELDS = (*CHOICE_FIELDS, "currency", "tax", "decimal_sign", "short_files")  # of CatalogueSettings
 Progress = Callable[[int], None]  # takes the number of rows so far
 
 
@@ -69,10 +71,28 @@ def answered_settings(draft: CatalogueFile) -> CatalogueSettings:
     """Returns the merchant's settings as they will be once the draft is published. They are not saved."""
     stored = row_source.load_settings(draft.merchant)
     if draft.is_draft:
-        assert draft.preview is not None
-        for name, value in draft.preview["answers"].items():
+        for name, value in select_valid_answers(draft, stored).items():
             setattr(stored, name, value)
     return stored
+
+
+def read_answers(stored: CatalogueSettings) -> dict[str, Any]:
+    return {name: getattr(stored, name) for name in ANSWER_FIELDS}
+
+
+def select_valid_answers(draft: CatalogueFile, stored: CatalogueSettings) -> dict[str, Any]:
+    """Returns the draft's answers, except those to which another one was saved for the merchant since."""
+    assert draft.preview is not None
+    replaced = {name for name, value in draft.preview.get("saved", {}).items() if getattr(stored, name) != value}
+    if replaced.intersection(CHOICE_FIELDS):  # they only make sense together
+        replaced.update(CHOICE_FIELDS)
+    return {name: value for name, value in draft.preview["answers"].items() if name not in replaced}
+
+
+def hash_preview(file: CatalogueFile) -> str:
+    """Returns a value that changes with the answers or the offers that the file's page shows."""
+    assert file.preview is not None
+    return _hash([read_answers(answered_settings(file)), file.preview.get("result")])
 
 
 def is_outdated(draft: CatalogueFile) -> bool:
@@ -85,6 +105,10 @@ def _digest(stored: CatalogueSettings) -> str:
     merchant = stored.merchant
     values = [each.value_from_object(stored) for each in CatalogueSettings._meta.fields]
     values += [merchant.currency, merchant.tax, merchant.default_size_ml]
+    return _hash(values)
+
+
+def _hash(values: list[Any]) -> str:
     return hashlib.sha256(json.dumps(values, sort_keys=True, default=str).encode()).hexdigest()
 
 

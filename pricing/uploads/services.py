@@ -8,7 +8,7 @@ from typing import Any
 
 from django.db import transaction
 
-from pricing.catalogues import column_choices, files, missing_rows
+from pricing.catalogues import column_choices, files, missing_rows, row_source
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 from pricing.uploads import labels, previews
@@ -81,7 +81,8 @@ def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> Catalogue
 def answer(draft: CatalogueFile, answers: Answers, asked: Asked) -> None:
     """Reads the draft again with other answers."""
     assert draft.preview is not None
-    _begin(draft, {**draft.preview["answers"], **answers}, asked, adds_merchant=draft.preview["adds_merchant"])
+    earlier = previews.select_valid_answers(draft, row_source.load_settings(draft.merchant))
+    _begin(draft, {**earlier, **answers}, asked, adds_merchant=draft.preview["adds_merchant"])
 
 
 def read_again_if_outdated(draft: CatalogueFile) -> bool:
@@ -94,7 +95,8 @@ def read_again_if_outdated(draft: CatalogueFile) -> bool:
 
 
 def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool) -> None:
-    draft.preview = {"answers": dict(answers), "asked": dict(asked), "adds_merchant": adds_merchant}
+    saved = previews.read_answers(row_source.load_settings(draft.merchant))
+    draft.preview = {"answers": dict(answers), "saved": saved, "asked": dict(asked), "adds_merchant": adds_merchant}
     if CatalogueFile.objects.filter(pk=draft.pk, queued=False).update(preview=draft.preview):
         previews.read_soon(draft)
 
@@ -117,9 +119,10 @@ def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
         unchanged = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
         if not unchanged.update(received_at=now):  # the monitor counts a file's wait from then
             return None
-        for name, value in draft.preview["answers"].items():
+        answers = previews.select_valid_answers(draft, stored)
+        for name, value in answers.items():
             setattr(stored, name, value)
-        stored.save(update_fields=list(draft.preview["answers"]))
+        stored.save(update_fields=list(answers))
         file = _make_newest(draft, now=now)
         files.queue_import(file)
     return file

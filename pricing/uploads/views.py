@@ -80,30 +80,40 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
     forms = PreviewForms(
         data, file=file, result=result, sheet=request.GET.get("sheet", ""), part=request.GET.get("part")
     )
+    current_hash = previews.hash_preview(file)
+    seen_hash = request.POST.get("seen_hash") or current_hash
     error = ""
     if is_sent and not forms.is_valid():
         error = labels.ANSWERS_MISSING
     elif is_sent and forms.imports_nothing():
         error = labels.NO_SHEET
     elif is_sent:
-        return _take_answers(request, file, forms)
-    return render(request, "uploads/preview.html", {"file": file, "result": result, "forms": forms, "error": error})
+        return _take_answers(request, file, forms, is_stale=seen_hash != current_hash)
+    context = {"file": file, "result": result, "forms": forms, "error": error, "seen_hash": seen_hash}
+    return render(request, "uploads/preview.html", context)
 
 
-def _take_answers(request: HttpRequest, file: CatalogueFile, forms: PreviewForms) -> HttpResponse:
-    """Publishes only what the page has shown. Other answers lead to a new preview."""
+def _take_answers(request: HttpRequest, file: CatalogueFile, forms: PreviewForms, *, is_stale: bool) -> HttpResponse:
+    """Publishes only what the page has shown. Other answers lead to a new preview.
+
+    `is_stale`: the page has shown other answers or offers than the file has now.
+    """
     answers, now = forms.changed_answers(), timezone.now()
     is_agreed = request.POST.get("act") == "publish" and not forms.is_open()
+    if is_agreed and file.is_draft and previews.is_outdated(file):
+        answers, is_stale = {}, False  # `publish` refuses it, and the next page reads it with the new settings
     try:
         if answers:
             if file.is_draft:
                 services.answer(file, answers, forms.asked())
             else:
                 file = services.reopen(file, answers, now=now)
-            messages.info(request, labels.CHECK_OFFERS)
+            messages.info(request, labels.REPLACES_ANSWERS if is_stale else labels.CHECK_OFFERS)
         elif not file.is_draft:
             messages.info(request, labels.UNCHANGED)
             return redirect("list-merchant", file.merchant_id)
+        elif is_agreed and is_stale:
+            messages.info(request, labels.PAGE_OUTDATED)
         elif is_agreed and (published := services.publish(file, now=now)):
             log_action(request, published, "Published.")
             messages.success(request, labels.PUBLISHING.format(name=file.name))
