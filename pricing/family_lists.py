@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime
 from decimal import Decimal
@@ -11,20 +11,34 @@ from uuid import UUID
 
 from django.db.models import F
 
+from jobs.lib.database import fetch_tuples
 from pricing import labels
+from pricing.currencies.display_currency import current_reader
 from pricing.history.price_drops import StoredDrops
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.offers.dollar_prices import DOLLARS_TODAY, dollar_values
+from pricing.offers.store import SHOP_OFFERS
 from pricing.selectors import ListedWine, price_for_reader
 from pricing.vintages import members_of
 
-MAX_PRICED = 12  # the cheapest members of a family in a list, among which the reader's best price is sought
+MAX_PRICED = 12  # the best members of a family in a list, whose offers are loaded
 MAX_NAMED = 5  # vintages in a list
 MAX_ON_PAGE = 200
 
+COUNTS, UNTAXED, UNDELIVERED, NO_OFFER = range(4)  # grades of an offer for the reader, the best first
+BEST_OFFERS = f"""
+SELECT DISTINCT ON (wine_id) wine_id,
+       CASE WHEN %(country)s <> '' AND delivers_to <> '{{}}' AND %(country)s <> ALL (delivers_to) THEN {UNDELIVERED}
+            WHEN is_untaxed AND NOT %(counts_untaxed)s THEN {UNTAXED} ELSE {COUNTS} END AS grade,
+       {DOLLARS_TODAY} AS usd
+FROM {SHOP_OFFERS} offer WHERE wine_id = ANY (%(wines)s) AND withdrawn_at IS NULL ORDER BY wine_id, grade, usd
+"""  # noqa: S608  (constants)
+GradedOffers = dict[str, tuple[int, Decimal]]  # the grade and dollar price of each wine's best offer, by its ID
+
 
 def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) -> list[ListedWine]:
-    """Returns a row for the family of each wine, with the member that is the reader's best offer: 4 queries.
+    """Returns a row for the family of each wine, with the member that is the reader's best offer: 4 to 6 queries.
 
     `is_narrow`: the wines were asked for by vintage, size, price or shop, so no other member may replace them.
     """
@@ -39,7 +53,8 @@ def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) ->
     cheapest_first = F("document__best_usd").asc(nulls_last=True)
     for member in members_of({wine.family_id for wine in wines}).order_by(cheapest_first, "pk"):
         members[member.family_id].append(member)
-    choices = {wine: [wine] if is_narrow else _list_choices(wine, members[wine.family_id]) for wine in wines}
+    graded = {} if is_narrow else _grade_large_families(members.values())
+    choices = {wine: [wine] if is_narrow else _list_choices(wine, members[wine.family_id], graded) for wine in wines}
     drops = StoredDrops({choice.pk for of_wine in choices.values() for choice in of_wine}, now=now)
     rows = []
     for wine in wines:
@@ -50,15 +65,31 @@ def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) ->
     return rows
 
 
-def _list_choices(wine: Wine, members: Sequence[Wine]) -> list[Wine]:
-    bottles_first = sorted(members, key=lambda member: member.size_ml != BOTTLE_ML)
-    return [wine, *bottles_first[:MAX_PRICED]]
+def _grade_large_families(families: Iterable[Sequence[Wine]]) -> GradedOffers:
+    """Reads the offers of families that are too large to price whole. The index does not know the reader."""
+    wine_ids = [member.pk for members in families if len(members) > MAX_PRICED for member in members]
+    if not wine_ids:
+        return {}
+    reader = current_reader()
+    values = {"country": reader.country, "counts_untaxed": reader.includes_untaxed, "dollars": dollar_values()}
+    return {wine_id: (grade, usd) for wine_id, grade, usd in fetch_tuples(BEST_OFFERS, values | {"wines": wine_ids})}
 
 
-def _preference(row: ListedWine) -> tuple[bool, bool, bool, Decimal]:
+def _list_choices(wine: Wine, members: Sequence[Wine], graded: GradedOffers) -> list[Wine]:
+    def rank(member: Wine) -> tuple[int, bool, Decimal]:
+        grade, usd = graded.get(member.pk, (NO_OFFER, Decimal(0)))
+        return grade, member.size_ml != BOTTLE_ML, usd
+
+    return [wine, *sorted(members, key=rank)[:MAX_PRICED]]
+
+
+def _preference(row: ListedWine) -> tuple[int, bool, Decimal]:
     """Prefers a price, 75 cl, and then the lowest: that of a half bottle would mislead."""
-    price = row.best.price if row.best else Decimal(0)
-    return row.best is None, not row.offers, row.wine.size_ml != BOTTLE_ML, price
+    is_other_size = row.wine.size_ml != BOTTLE_ML
+    if row.best:
+        return COUNTS, is_other_size, row.best.price
+    grade = UNTAXED if row.has_untaxed_offer else UNDELIVERED if row.offers else NO_OFFER
+    return grade, is_other_size, Decimal(0)
 
 
 def _name_vintages(members: Sequence[Wine]) -> str:

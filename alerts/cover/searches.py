@@ -19,7 +19,8 @@ from alerts.wishes import Wish
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
 from pricing.models import WineDocument
-from pricing.search.index import DOLLARS_TODAY, dollar_values, has_colour_sql
+from pricing.offers.dollar_prices import DOLLARS_TODAY, dollar_values
+from pricing.search.index import has_colour_sql
 from pricing.search.keywords import NAME_MARK, TAG_MARK
 from pricing.search.versions import VERSION_TAG
 

@@ -15,10 +15,9 @@ from django.db import transaction
 from jobs.lib.database import by_index, execute, fetch_tuples, pipelined, run
 from jobs.messages import Message, dumps
 from jobs.scheduler.job import Run
-from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
-from pricing.currencies.exchange_rates import latest_rates
 from pricing.events import WINE_DESCRIBED
 from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias, WineDocument
+from pricing.offers.dollar_prices import DOLLARS_TODAY, dollar_values
 from pricing.offers.store import WITH_SHOPS
 from pricing.search import documents, ranks, spelling
 from pricing.search.announcements import ChangedDocument, announce
@@ -30,9 +29,6 @@ WINES_PER_TRANSACTION = 1_000
 
 LOCK_FOR_UPDATE = "LOCK TABLE pricing_winedocument IN ROW EXCLUSIVE MODE"
 LOCK_FOR_REBUILD = "LOCK TABLE pricing_winedocument IN SHARE ROW EXCLUSIVE MODE"
-# An offer's price at the latest rates, which `dollar_values` has.
-DOLLARS_TODAY = f"""CASE WHEN native_currency = '' THEN price_usd
-    ELSE least(round(native_price * (%(dollars)s::jsonb ->> native_currency)::numeric, 2), {LARGEST_PRICE}) END"""
 # With stale statistics and without OFFSET, the planner could read all offers of a shop for each wine.
 OFFERS_OF_WINE = "(SELECT * FROM pricing_anyoffer WHERE wine_id = given.wine_id OFFSET 0)"
 # The number of a wine's offers, and its best price at the latest rates. Prices that count come first.
@@ -117,12 +113,6 @@ def has_colour_sql(wanted: str, *, table: str = "") -> str:
     """Returns the condition of the colour filter. `wanted` is an SQL expression, and `table` the documents' alias."""
     prefix = f"{table}." if table else ""
     return f"({prefix}colour = {wanted} OR {prefix}words @@ quote_literal('{STYLE_MARK}' || {wanted})::tsquery)"
-
-
-def dollar_values() -> str:
-    """Returns the value of each currency in dollars, as JSON: 1 query."""
-    rates = {rate.currency: rate.per_eur for rate in latest_rates()}
-    return dumps({currency: rates[PRICE_CURRENCY] / per_eur for currency, per_eur in rates.items()})
 
 
 def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, int], None] | None = None) -> int:

@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 from pricing.currencies.display_currency import current_reader
 from pricing.models import Merchant
-from pricing.search.index import OFFERS_WHERE, dollar_values
+from pricing.offers.dollar_prices import dollar_values
+from pricing.search.index import OFFERS_WHERE
 
 
 class DocumentTable(NamedTuple):

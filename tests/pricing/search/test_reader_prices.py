@@ -6,6 +6,7 @@ import pytest
 from django.utils import timezone
 
 from jobs.testing import run_pending
+from pricing import family_lists
 from pricing.currencies import display_currency
 from pricing.models import AnyOffer, Merchant, WineDocument
 from pricing.search import index, pages
@@ -83,3 +84,34 @@ def test_no_page_skips_a_wine_whose_lower_price_is_not_indexed_yet(monkeypatch):
     monkeypatch.setattr(pages, "MAX_COUNT", 3)
     WineDocument.objects.filter(wine=wine_of("Château Potensac 2016")).update(best_usd=1_000)
     assert list_prices(IN_GERMANY, order=BY_PRICE) == [50, 70, 90, 30, None]
+
+
+def find_row(reader, text):
+    with display_currency.shown_to(lambda: reader):
+        [row] = list_results(Query(text, one_per_family=True), user_id=None, now=timezone.now()).rows
+    return row.listed
+
+
+@pytest.mark.parametrize("title", ["Talbot 2010", "Talbot 2010 150cl"])
+@pytest.mark.parametrize(("reader", "terms"), [(IN_GERMANY, ""), (IN_FRANCE, "in_bond")])
+def test_a_large_family_shows_the_readers_price_behind_many_that_do_not_count(reader, terms, title, monkeypatch):
+    monkeypatch.setattr(family_lists, "MAX_PRICED", 2)
+    sell_chateaux("far", {f"Talbot {year}": year - 2000 for year in range(2011, 2016)})
+    sell_chateaux("near", {title: 80})
+    AnyOffer.objects.filter(merchant="mch_far").update(terms=terms)
+    index.rebuild()
+    assert find_row(reader, "talbot").best.price == 80
+
+
+def test_a_large_family_shows_the_lowest_price_of_the_shops_that_deliver(monkeypatch):
+    monkeypatch.setattr(family_lists, "MAX_PRICED", 2)
+    sell_chateaux("far", {f"Talbot {year}": year - 1960 for year in range(2011, 2016)})
+    sell_chateaux("near", {"Talbot 2011": 70, "Talbot 2012": 75, "Talbot 2015": 60})
+    assert find_row(IN_GERMANY, "talbot").best.price == 60
+    assert find_row(IN_FRANCE, "talbot").best.price == 51
+
+
+def test_a_family_has_delivery_if_one_vintage_is_delivered_in_bond():
+    AnyOffer.objects.filter(merchant="mch_near").update(terms="in_bond")
+    index.rebuild()
+    assert find_row(IN_GERMANY, "lanessan").has_untaxed_offer
