@@ -88,8 +88,9 @@ def _preference(row: ListedWine) -> tuple[int, bool, Decimal]:
     is_other_size = row.wine.size_ml != BOTTLE_ML
     if row.best:
         return COUNTS, is_other_size, row.best.price
-    grade = UNTAXED if row.has_untaxed_offer else UNDELIVERED if row.offers else NO_OFFER
-    return grade, is_other_size, Decimal(0)
+    if row.has_untaxed_offer:
+        return UNTAXED, is_other_size, Decimal(0)
+    return UNDELIVERED if row.offers else NO_OFFER, is_other_size, Decimal(0)
 
 
 def _name_vintages(members: Sequence[Wine]) -> str:

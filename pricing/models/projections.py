@@ -47,6 +47,7 @@ class WineDocument(models.Model):
     )
     offers = models.PositiveIntegerField(default=0)
     best_usd = price_field()
+    is_only_untaxed = models.BooleanField(db_default=False, help_text="Duty or VAT comes on top of all its prices.")
     price_band = models.PositiveSmallIntegerField(
         db_default=17, editable=False, help_text="The price range, for sorting. A trigger updates it."
     )

@@ -33,7 +33,8 @@ LOCK_FOR_REBUILD = "LOCK TABLE pricing_winedocument IN SHARE ROW EXCLUSIVE MODE"
 OFFERS_OF_WINE = "(SELECT * FROM pricing_anyoffer WHERE wine_id = given.wine_id OFFSET 0)"
 # The number of a wine's offers, and its best price at the latest rates. Prices that count come first.
 OFFERS_WHERE = f"""LATERAL (
-    SELECT count(*) AS offers, coalesce(min(usd) FILTER (WHERE {{counts}}), min(usd)) AS best_usd
+    SELECT count(*) AS offers, coalesce(min(usd) FILTER (WHERE {{counts}}), min(usd)) AS best_usd,
+           coalesce(NOT bool_or({{counts}}), false) AS is_only_untaxed
     FROM {WITH_SHOPS.format(offers=OFFERS_OF_WINE)} offer, LATERAL (SELECT {DOLLARS_TODAY} AS usd) price
     WHERE withdrawn_at IS NULL AND {{condition}}
 ) current"""  # noqa: S608  (constants)
@@ -42,15 +43,16 @@ CURRENT_OFFERS = OFFERS_WHERE.format(condition="true", counts="NOT is_untaxed")
 UPSERT_DOCUMENTS = f"""
 WITH written AS (
 INSERT INTO pricing_winedocument (wine_id, words, place, vintage, size_ml, colour, family_id, offers, best_usd,
-                                  price_band, rank)
-SELECT wine_id, words::tsvector, place, vintage, size_ml, colour, family_id, offers, best_usd,
+                                  is_only_untaxed, price_band, rank)
+SELECT wine_id, words::tsvector, place, vintage, size_ml, colour, family_id, offers, best_usd, is_only_untaxed,
        pricing_price_band(best_usd), {ranks.FIRST_RANK}
 FROM jsonb_to_recordset(%(documents)s::jsonb) AS given (
     wine_id text, words text, place text, vintage smallint, size_ml integer, colour text, family_id uuid, shops integer
 ), {CURRENT_OFFERS}
 ON CONFLICT (wine_id) DO UPDATE SET words = excluded.words, place = excluded.place, vintage = excluded.vintage,
     size_ml = excluded.size_ml, colour = excluded.colour, family_id = excluded.family_id, offers = excluded.offers,
-    best_usd = excluded.best_usd, price_band = excluded.price_band, rank = excluded.rank
+    best_usd = excluded.best_usd, is_only_untaxed = excluded.is_only_untaxed, price_band = excluded.price_band,
+    rank = excluded.rank
 RETURNING wine_id, words
 )
 SELECT wine_id, old.words IS NULL, EXISTS (
@@ -73,11 +75,15 @@ ON CONFLICT (word) DO NOTHING
 # Returns the wines whose document has today's knowledge, each with whether its number of offers has changed.
 UPDATE_OFFERS = f"""
 WITH current AS (
-    SELECT wine_id AS id, offers, best_usd FROM unnest(%(wines)s::text[]) AS given (wine_id), {CURRENT_OFFERS}
+    SELECT wine_id AS id, offers, best_usd, is_only_untaxed
+    FROM unnest(%(wines)s::text[]) AS given (wine_id), {CURRENT_OFFERS}
 ),
 updated AS (
-    UPDATE pricing_winedocument d SET offers = current.offers, best_usd = current.best_usd FROM current
-    WHERE d.wine_id = current.id AND (d.offers, d.best_usd) IS DISTINCT FROM (current.offers, current.best_usd)
+    UPDATE pricing_winedocument d
+    SET offers = current.offers, best_usd = current.best_usd, is_only_untaxed = current.is_only_untaxed
+    FROM current WHERE d.wine_id = current.id
+      AND (d.offers, d.best_usd, d.is_only_untaxed)
+          IS DISTINCT FROM (current.offers, current.best_usd, current.is_only_untaxed)
 )
 SELECT wine_id, d.offers <> current.offers FROM current JOIN pricing_winedocument d ON d.wine_id = current.id
 WHERE d.words @@ quote_literal('{KNOWLEDGE_TAG}')::tsquery

@@ -25,8 +25,11 @@ PRICE_KEY = f"coalesce(best_usd, {NO_OFFER_PRICE})"
 # Within a group of equally good matches: wines in stock first, each by their rank.
 KEY_IN_GROUP = f"(offers = 0)::int * {LAST_RANK + 1} + rank"
 GROUP_SIZE = 2 * (LAST_RANK + 1)
-# Which vintage and size stands for its family: one in stock, of 75 cl, and the cheapest.
-PREFERENCE = f"({{0}}.best_usd IS NULL, {{0}}.size_ml <> {BOTTLE_ML}, coalesce({{0}}.best_usd, 0), {{0}}.place)"
+# Which vintage and size stands for its family: one with a price that counts, of 75 cl, and the cheapest.
+PREFERENCE = f"""(
+    {{0}}.best_usd IS NULL, {{0}}.is_only_untaxed, {{0}}.size_ml <> {BOTTLE_ML},
+    coalesce({{0}}.best_usd, 0), {{0}}.place
+)"""
 # OFFSET 0 keeps the planner from searching all wines again for each result.
 BEST_OF_FAMILY = f"""NOT EXISTS (
     SELECT FROM (SELECT * FROM {{documents}} member WHERE family_id = document.family_id OFFSET 0) other
@@ -52,8 +55,8 @@ SORTED_PAGE = """
 # Families are looked at after the sorting, so only until the page is full.
 INDEX_PAGE = """
 SELECT wine_id, place, key FROM (
-    SELECT wine_id, place, {key} AS key, family_id, size_ml, best_usd FROM {documents} document
-    WHERE {where} ORDER BY {order} OFFSET 0
+    SELECT wine_id, place, {key} AS key, family_id, size_ml, best_usd, is_only_untaxed
+    FROM {documents} document WHERE {where} ORDER BY {order} OFFSET 0
 ) document WHERE {is_shown} LIMIT %(limit)s
 """
 

@@ -34,7 +34,7 @@ READERS_OFFERS = OFFERS_WHERE.format(
 )
 # Fewer shops give no lower price. One that is lower is newer than the index, and may not fit the price band.
 WITH_READERS_PRICES = f"""(
-    SELECT wine_id, words, place, vintage, size_ml, colour, family_id, rank, given.offers,
+    SELECT wine_id, words, place, vintage, size_ml, colour, family_id, rank, given.offers, current.is_only_untaxed,
            CASE WHEN %(counts_untaxed)s THEN 0 ELSE price_band END AS price_band,
            CASE WHEN %(counts_untaxed)s OR current.best_usd >= given.best_usd THEN current.best_usd
                 WHEN current.offers > 0 THEN given.best_usd END AS best_usd

@@ -5,6 +5,7 @@ from decimal import Decimal
 import pytest
 from django.utils import timezone
 
+from jobs.lib.database import execute
 from jobs.testing import run_pending
 from pricing import family_lists
 from pricing.currencies import display_currency
@@ -77,6 +78,19 @@ def test_a_price_in_bond_counts_only_for_a_reader_who_has_chosen_that():
     assert list_prices(counts_untaxed, order=BY_PRICE) == [20, 30, 40, 48, 50]
     assert sorted(list_prices(IN_FRANCE, high=Decimal(49))) == [20, 30, 40]
     assert sorted(list_prices(counts_untaxed, high=Decimal(49))) == [20, 30, 40, 48]
+
+
+@pytest.mark.parametrize("is_rebuilt", [True, False])
+@pytest.mark.parametrize(("reader", "prices"), [(IN_FRANCE, [20, 30, 48, 50, 70]), (IN_GERMANY, [30, 50, 70, 90])])
+def test_a_vintage_that_is_only_sold_in_bond_does_not_stand_for_one_with_a_price(reader, prices, is_rebuilt):
+    in_bond = AnyOffer.objects.filter(wine=wine_of("Château Lanessan 2018"))
+    in_bond.update(merchant="mch_near", terms="in_bond")
+    if is_rebuilt:
+        index.rebuild()
+    else:
+        execute(index.UPDATE_OFFERS, {"wines": [in_bond.get().wine_id], "dollars": "{}"})
+    assert list_prices(reader, order=BY_PRICE, high=Decimal(100)) == prices
+    assert list(filter(None, list_prices(reader, order=BY_PRICE))) == prices
 
 
 def test_no_page_skips_a_wine_whose_lower_price_is_not_indexed_yet(monkeypatch):
