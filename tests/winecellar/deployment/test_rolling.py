@@ -288,6 +288,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
         "This code does not know the column title of pricing_catalogueremark. "
         "This code does not know the column price of pricing_missingrow. "
         "This code does not know the column ends_at of pricing_listing. "
+        "This code does not know the column is_only_untaxed of pricing_winedocument. "
         "This code does not know the column is_contradicted of pricing_pricesource. "
         "This code does not know the column currency of alerts_decision.",
         "all are valid, and those that the models name exist",
