@@ -69,9 +69,11 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 def pytest_collection_finish() -> None:
-    """Excludes all that is loaded by now from garbage collection."""
+    """Notes the site's entry points, and excludes all that is loaded by now from garbage collection."""
     from jobs.lib.garbage_collection import freeze_loaded_objects
+    from tests.helpers import rights
 
+    rights.find_entry_points()
     freeze_loaded_objects()
     gc.enable()
 
@@ -82,6 +84,20 @@ def _no_other_host() -> Iterator[None]:
     yield
     hosts, offline.refused[:] = list(offline.refused), []
     assert not hosts, f"The test tried to reach {hosts}. Use a server on this machine."
+
+
+@pytest.fixture(autouse=True)
+def _rights_that_we_ship(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Fails a test in which Postgres refused the site something, even if the code under test handled the error."""
+    from tests.helpers import rights
+
+    marker = request.node.get_closest_marker("all_rights")
+    assert marker is None or marker.args, "Say why the site needs all rights in this test."
+    rights.has_all_rights = marker is not None
+    yield
+    rights.has_all_rights = False
+    refused, rights.refused[:] = list(rights.refused), []
+    assert not refused, f"A role lacks a right. See winecellar/deployment/database_roles.py. {refused[0]}"
 
 
 @pytest.fixture(autouse=True)
@@ -178,7 +194,7 @@ def django_db_setup(django_test_environment: None, django_db_blocker: Any) -> No
     """Gives each test process a database with all tables. Replaces pytest-django's fixture."""
     from django.db import connection
 
-    from tests.helpers import clean, databases
+    from tests.helpers import clean, databases, rights
 
     clean.replace_django_cleanup()
     name = f"test_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
@@ -186,3 +202,4 @@ def django_db_setup(django_test_environment: None, django_db_blocker: Any) -> No
     with django_db_blocker.unblock():
         connection.close()
         connection.settings_dict["NAME"] = name
+        rights.install()

@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 
 import psycopg
 
-from tests.helpers import databases, loaded
+from tests.helpers import databases, loaded, rights
 from tests.helpers.processes.running import Processes
 from tests.helpers.waiting import wait_until
 from winecellar.demo.traffic import FeedClient
@@ -86,7 +86,10 @@ class Site:
 def running_site(folder: Path, name: str) -> Iterator[Site]:
     processes = Processes(folder)
     try:
-        yield start(processes, folder, databases.create(name))
+        url = databases.create(name)
+        loaded.run("manage.py", "make_roles", DATABASE_URL=url, DATABASE_ROLES=rights.PREFIX)
+        with rights.using_roles_in(name):
+            yield start(processes, folder, url)
     finally:
         processes.end()
         databases.drop(name)

@@ -24,6 +24,7 @@ def install(session: Any) -> None:
     """Gives the movable clocks to this session, and to the defaults of columns."""
     set_defaults = _write_defaults(session)
     session.execute("CREATE SCHEMA test_clock")
+    session.execute("GRANT USAGE ON SCHEMA test_clock TO PUBLIC")  # or the site's roles would see the real clocks
     for name, volatility in CLOCKS.items():
         session.execute(CREATE_CLOCK.format(name=name, volatility=volatility))
     session.execute(f"SET search_path = {SEARCH_PATH}; {set_defaults}")

@@ -59,7 +59,7 @@ from pricing.models import (
 from pricing.offers.selectors import load_offers
 from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
-from tests.helpers import database_clock, databases
+from tests.helpers import database_clock, databases, rights
 from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
@@ -77,6 +77,7 @@ from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.export import export_cellar
 from winecellar.cellars.importing.preview.services import preview_file
 from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
+from winecellar.deployment.grants import make_roles
 from winecellar.purchases.models import Purchase
 from winecellar.upgrades import CONVERSIONS
 
@@ -118,7 +119,9 @@ def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_bl
         with connection.cursor() as cursor:
             before = digest_columns(cursor)
         call_command("migrate", verbosity=0)
-        yield before
+        make_roles(rights.PREFIX)
+        with rights.using_roles_in(connection.settings_dict["NAME"]):
+            yield before
 
 
 def digest_columns(session: Any) -> Values:

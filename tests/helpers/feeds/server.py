@@ -14,7 +14,7 @@ from urllib.parse import urlsplit, urlunsplit
 from django.db import connection
 
 from jobs.processes.start_method import system_can_fork
-from tests.helpers import loaded
+from tests.helpers import loaded, rights
 from winecellar import embedded_postgres
 
 START_SECONDS = 60.0
@@ -45,7 +45,7 @@ class Server:
                 GUNICORN if system_can_fork() else ["-c", WITHOUT_FORK],
                 {
                     **os.environ,
-                    "DATABASE_URL": database_url(),
+                    "DATABASE_URL": rights.url_for(GUNICORN, database_url()),
                     "WEB_CONCURRENCY": "1",
                     "LOG_LEVEL": "DEBUG",
                     "PYTHONWARNINGS": "ignore",

@@ -12,7 +12,7 @@ import psutil
 import pytest
 from django.db import connection
 
-from tests.helpers import loaded
+from tests.helpers import loaded, rights
 from tests.helpers.loaded import StartedProcess
 from tests.helpers.waiting import wait_until
 
@@ -57,6 +57,7 @@ class Processes:
             "LOG_LEVEL": "INFO",
             **environment,
         }
+        environment["DATABASE_URL"] = rights.url_for(command, environment["DATABASE_URL"])
         with (self.folder / f"{len(self.running)}.log").open("wb") as log:
             process = (loaded.start_new if new else loaded.start)(command, environment, log)
         self.running.append(process)

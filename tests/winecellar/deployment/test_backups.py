@@ -19,8 +19,8 @@ from jobs.errors import StoppedError, TransientError
 from jobs.models import JobRun
 from tests.helpers.cast import person
 from tests.helpers.deployment.doctor import assert_names
-from tests.helpers.deployment.roles import As
 from tests.helpers.pasted.checks import run_job
+from tests.helpers.rights import acting_as
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data import erase_account
 from winecellar.deployment import scheduled_jobs
@@ -165,10 +165,10 @@ def test_a_failure_of_the_job_names_the_remedy(settings: Any, tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_a_limited_role_is_told_which_setting_it_needs(acting: As, settings: Any) -> None:
-    with acting(Role.WORKER), pytest.raises(BackupError, match=r"_worker cannot read all.*BACKUP_DATABASE_URL"):
+def test_a_limited_role_is_told_which_setting_it_needs(settings: Any) -> None:
+    with acting_as(Role.WORKER), pytest.raises(BackupError, match=r"_worker cannot read all.*BACKUP_DATABASE_URL"):
         saving.plan_dump(connection)
-    with acting(Role.OWNER):
+    with acting_as(Role.OWNER):
         assert Path(saving.plan_dump(connection)[0]).name == "pg_dump"
     settings.BACKUP_DATABASE = {"USER": "for_backups"}
     assert programs.environment_for(saving.connect_for_backup())["PGUSER"] == "for_backups"

@@ -10,7 +10,7 @@ from django.utils import timezone
 from jobs.lib.database import execute, fetch_value
 from jobs.models import Process
 from jobs.subscriptions import load_routes
-from tests.helpers.deployment.roles import PREFIX
+from tests.helpers.rights import PREFIX
 from winecellar import gunicorn_conf
 from winecellar.deployment.connection_budget import (
     ALL_PROGRAMS,

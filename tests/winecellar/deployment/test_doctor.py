@@ -21,9 +21,9 @@ from jobs.apps import sync_after_migrate
 from jobs.lib.database import fetch_tuples
 from jobs.models import Delivery, Incident, Process, Subscription
 from tests.helpers.deployment.doctor import Check, assert_names, broken, read_only, sql, worst
-from tests.helpers.deployment.roles import PREFIX, As
 from tests.helpers.mailers import use_email_url
 from tests.helpers.ports import CLOSED_PORT
+from tests.helpers.rights import PREFIX, acting_as
 from tests.helpers.waiting import wait_until
 from winecellar.config.setups import Setup
 from winecellar.deployment import doctor, serve
@@ -212,7 +212,7 @@ def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.Monk
 
 @pytest.mark.expensive
 @COMMITS
-def test_excess_and_missing_rights_are_reported(well: None, roles: None, settings: Any) -> None:
+def test_excess_and_missing_rights_are_reported(well: None, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
     assert worst(check_grants).level == FindingLevel.OK, worst(check_grants)
     web, read = role_name(PREFIX, Role.WEB), role_name(PREFIX, Role.READ)
@@ -229,7 +229,7 @@ def test_in_production_a_process_that_owns_the_tables_is_named(well: None, setti
 
 
 @contextmanager
-def acting_as(user: str) -> Iterator[None]:
+def as_new_role(user: str) -> Iterator[None]:
     """Gives a new role what a database administrator might: READ or WRITE on all tables, or the tables themselves."""
     role = f"{PREFIX}_{user}"
     with connection.cursor() as cursor:
@@ -250,7 +250,7 @@ def acting_as(user: str) -> Iterator[None]:
 
 
 def test_a_role_that_cannot_see_other_sessions_is_shown_the_grant_that_helps() -> None:
-    with acting_as("plain"):
+    with as_new_role("plain"):
         finding = worst(database.check_statistics)
     assert finding.level == FindingLevel.NOTE
     sql(finding.remedy.partition(" run ")[2], f"SET LOCAL ROLE {PREFIX}_plain")
@@ -265,7 +265,7 @@ def test_a_healthy_site_is_healthy_for_every_role(
     """The released version advised to restore a backup, because it did not see the tables of others."""
     settings.PRODUCTION = True
     monkeypatch.setattr(doctor, "WITHOUT_DATABASE", ())
-    with acting_as(user):
+    with as_new_role(user):
         findings = run_checks()
     assert exit_code(findings) == 0, [finding for finding in findings if finding.level != FindingLevel.OK]
     assert len({finding.check for finding in findings}) >= 15
@@ -276,11 +276,11 @@ def test_a_healthy_site_is_healthy_for_every_role(
 @COMMITS
 @pytest.mark.parametrize("role", Role)
 def test_a_healthy_site_is_healthy_for_the_roles_of_make_roles(
-    well: None, acting: As, settings: Any, monkeypatch: pytest.MonkeyPatch, role: Role
+    well: None, settings: Any, monkeypatch: pytest.MonkeyPatch, role: Role
 ) -> None:
     settings.PRODUCTION, settings.DATABASE_ROLES = True, PREFIX
     monkeypatch.setattr(doctor, "WITHOUT_DATABASE", ())
-    with acting(role):
+    with acting_as(role):
         findings = run_checks()
     assert exit_code(findings) == 0, [finding for finding in findings if finding.level != FindingLevel.OK]
 
@@ -288,7 +288,7 @@ def test_a_healthy_site_is_healthy_for_the_roles_of_make_roles(
 def test_a_role_that_lacks_rights_on_some_tables_is_named(well: None, settings: Any) -> None:
     """As after an upgrade with new tables."""
     settings.PRODUCTION = True
-    with acting_as("writer"):
+    with as_new_role("writer"):
         sql("RESET ROLE", f"REVOKE INSERT ON jobs_delivery FROM {PREFIX}_writer", f"SET ROLE {PREFIX}_writer")
         assert_names(check_own_role, FindingLevel.FAIL, "jobs_delivery")
 

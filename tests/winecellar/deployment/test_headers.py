@@ -11,8 +11,8 @@ from django.conf import settings
 from django.test import Client
 
 from tests.helpers.cast import person, wine
-from tests.helpers.deployment.roles import PREFIX
 from tests.helpers.jobs.queue import rows
+from tests.helpers.rights import PREFIX
 from tests.tools.run import PRODUCTION
 from winecellar.deployment.database_roles import Role, role_name
 
@@ -91,7 +91,7 @@ def test_security_txt_names_the_contact(settings: Any) -> None:
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_web_statements_time_out(roles: None) -> None:
+def test_web_statements_time_out(db: None) -> None:
     web = role_name(PREFIX, Role.WEB)
     ((options,),) = rows(
         "SELECT setconfig FROM pg_db_role_setting s JOIN pg_roles r ON r.oid = s.setrole WHERE rolname = %s", web

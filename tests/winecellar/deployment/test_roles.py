@@ -39,10 +39,10 @@ from pricing.models import (
 from tests.helpers.alerts.digests import fell, make, watcher
 from tests.helpers.cast import merchant, person, wine, with_app
 from tests.helpers.corrections import shops
-from tests.helpers.deployment.roles import PREFIX, As
 from tests.helpers.jobs.queue import rows
 from tests.helpers.pasted.user import submit
 from tests.helpers.purchases.cast import buy, buyer, stock
+from tests.helpers.rights import PREFIX, acting_as
 from tests.helpers.sources.servers import OpenShop
 from winecellar.config import payments_url
 from winecellar.demo.stubs.payments_api import PaymentServer
@@ -57,7 +57,7 @@ COMMITS = pytest.mark.django_db(transaction=True)
 
 @pytest.mark.slow
 @COMMITS
-def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_table(acting: As) -> None:
+def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_table() -> None:
     wine()
     client = Client()
     client.force_login(person("alice"))
@@ -75,18 +75,18 @@ def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_tabl
         answer = client.post("/feeds/v1/price-changes", body, "application/json", headers=headers)
         assert answer.status_code == 202, answer.content
 
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         merchant_asks("189.00", 10)
         watched = client.post("/wines/wn_4417", {"target": "160.00"})
         assert watched.status_code == 302, watched.content
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         drain()
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         merchant_asks("154.00", 11)
     mail.outbox = []
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         drain()
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         assert client.get("/alerts").status_code == 200
         assert b"154.00" in client.get("/wines/wn_4417").content
     assert len(mail.outbox) == 1
@@ -95,31 +95,31 @@ def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_tabl
 
 @pytest.mark.slow
 @COMMITS
-def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
+def test_wines_are_corrected_with_the_web_servers_role() -> None:
     wine("a"), wine("b")
     shops.sell("x", shops.A, 35, offer_details={"image_url": "https://x.example/bottle.jpg"})
     WinePicture.objects.create(wine_id=shops.A, url="https://x.example/bottle.jpg", due_at=timezone.now())
     for correct in (shops.merge, lambda: shops.move("x"), lambda: shops.move("x", None)):
-        with acting(Role.WEB):
+        with acting_as(Role.WEB):
             correction = correct()
-        with acting(Role.WORKER):
+        with acting_as(Role.WORKER):
             shops.work()
         assert (shops.history(correction.target_id), shops.summary(shops.A)) == ([35], (None, None))
-        with acting(Role.WEB):
+        with acting_as(Role.WEB):
             shops.undo(correction)
         assert shops.history(shops.A) == [35]
-    with acting(Role.ADMIN):
+    with acting_as(Role.ADMIN):
         shops.assert_rebuilds_the_same()
 
 
 @pytest.mark.slow
 @COMMITS
-def test_an_upgrade_moves_a_listing_with_the_workers_role(acting: As) -> None:
+def test_an_upgrade_moves_a_listing_with_the_workers_role() -> None:
     wine("a", name="Gufo Barolo", producer="Gufo", region="")
     Wine.objects.update(created_at=timezone.now() - timedelta(days=1))
     shops.sell("x", shops.A, 35)
     Listing.objects.update(sent_wine_id="", matched_by="name")
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         run_job("match-listings")
         shops.work()
     assert shops.offers(Correction.objects.get().target_id) == {"x": 35}
@@ -127,25 +127,25 @@ def test_an_upgrade_moves_a_listing_with_the_workers_role(acting: As) -> None:
 
 @pytest.mark.slow
 @COMMITS
-def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(acting: As, open_shop: OpenShop) -> None:
+def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(open_shop: OpenShop) -> None:
     shop, other = open_shop(), open_shop("pages")
     client = Client()
     client.force_login(person("alice"))
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         source = sources.add_source(address=shop.address)
         asked = client.post("/alerts/add", {"url": other.page_of(other.bottles[0])})
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         check_source(source.pk)
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         sources.follow(source=source, now=timezone.now())
     page = PriceSource.objects.get(kind="page")
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         drain(["catalogue-refresh"])
         read_page(page.pk)
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         submit(client, asked["Location"])
         hosts.decide(host=PageHost.objects.get(), decision=PageHost.Decision.TRUSTED)
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         read_page(page.pk)
         upkeep.settle_page(page.pk)
     assert FollowedBottle.objects.get().listing_id
@@ -155,10 +155,10 @@ def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(acting: As, op
 
 @pytest.mark.slow
 @COMMITS
-def test_a_shop_that_is_not_followed_is_forgotten_with_the_workers_role(acting: As, open_shop: OpenShop) -> None:
-    with acting(Role.WEB):
+def test_a_shop_that_is_not_followed_is_forgotten_with_the_workers_role(open_shop: OpenShop) -> None:
+    with acting_as(Role.WEB):
         source = sources.add_source(address=open_shop().address)
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         check_source(source.pk)
         source.refresh_from_db()
         sources.discard(source=source)
@@ -169,11 +169,11 @@ def test_a_shop_that_is_not_followed_is_forgotten_with_the_workers_role(acting: 
 @pytest.mark.cases(6)
 @COMMITS
 @pytest.mark.parametrize("job", sorted(load_schedule()))
-def test_every_scheduled_job_runs_as_the_worker(acting: As, job: str) -> None:
+def test_every_scheduled_job_runs_as_the_worker(job: str) -> None:
     from jobs.apps import sync_after_migrate
 
     sync_after_migrate()
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         call_command("run_job", job)
     assert rows("SELECT outcome FROM jobs_run WHERE job = %s", job) == [("ran",)]
 
@@ -182,29 +182,29 @@ def test_every_scheduled_job_runs_as_the_worker(acting: As, job: str) -> None:
 @pytest.mark.parametrize(
     "page", ["/admin/", "/admin/jobs/deadletter/", "/admin/jobs/scheduledjob/", "/admin/pricing/feedkey/"]
 )
-def test_operators_pages_are_read_with_the_web_servers_role(acting: As, page: str) -> None:
+def test_operators_pages_are_read_with_the_web_servers_role(page: str) -> None:
     from winecellar.accounts.models import User
 
     charlie = with_app(person("charlie"))
     User.objects.filter(pk=charlie.pk).update(is_staff=True, is_superuser=True)
     charlie.refresh_from_db()
     client = Client()
-    with acting(Role.WEB):
+    with acting_as(Role.WEB):
         client.force_login(charlie)
         assert client.get(page).status_code == 200
 
 
 @COMMITS
-def test_an_operator_rebuilds_a_projection_with_the_admin_role(acting: As) -> None:
-    with acting(Role.ADMIN), rebuilding.compare_with_log(wines=None) as found:
+def test_an_operator_rebuilds_a_projection_with_the_admin_role() -> None:
+    with acting_as(Role.ADMIN), rebuilding.compare_with_log(wines=None) as found:
         assert not found.any
 
 
 @COMMITS
-def test_a_worker_creates_partitions_and_staging_tables_through_owner_functions(acting: As) -> None:
+def test_a_worker_creates_partitions_and_staging_tables_through_owner_functions() -> None:
     month = f"jobs_message_{timezone.now():%Y_%m}"
     rows_of(f"DROP TABLE IF EXISTS {month}")  # its messages were the tests'
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         months.ensure_message_partitions()
         staging.create("pricing_stage_7_abc")
         staging.finish("pricing_stage_7_abc")
@@ -241,7 +241,7 @@ PEOPLE = (Role.WEB, Role.WORKER, Role.ADMIN, Role.READ)
         (Role.WEB, "UPDATE pricing_movedprice SET logged_wine_id = 'wn_1'"),
         (Role.WEB, "DELETE FROM pricing_movedprice"),
         (Role.READ, "SELECT FROM pricing_wrongwinereport"),
-        (Role.WORKER, "DELETE FROM pricing_pricehistory"),
+        (Role.WEB, "DELETE FROM pricing_pricehistory"),
         (Role.WORKER, "SELECT data FROM mfa_authenticator"),
         (Role.WORKER, "SELECT sealed FROM pricing_signingsecret"),
         (Role.WORKER, "SELECT secret_sha256 FROM pricing_feedkey"),
@@ -258,15 +258,15 @@ PEOPLE = (Role.WEB, Role.WORKER, Role.ADMIN, Role.READ)
         (Role.READ, "DELETE FROM pricing_wine"),
     ],
 )
-def test_roles_cannot_exceed_their_rights(acting: As, who: Role, statement: str) -> None:
-    with acting(who), pytest.raises(DatabaseError) as refused, transaction.atomic(), connection.cursor() as cursor:
+def test_roles_cannot_exceed_their_rights(who: Role, statement: str) -> None:
+    with acting_as(who), pytest.raises(DatabaseError) as refused, transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(statement)
     assert getattr(refused.value.__cause__, "sqlstate", None) == "42501", refused.value
 
 
 @pytest.mark.slow
 @COMMITS
-def test_recent_partitions_are_never_dropped(acting: As) -> None:
+def test_recent_partitions_are_never_dropped() -> None:
     ((old, late),) = rows(
         "SELECT to_char(now() - interval '90 days', 'YYYY_MM'), to_char(now() - interval '1 month', 'YYYY_MM')"
     )
@@ -277,22 +277,22 @@ def test_recent_partitions_are_never_dropped(acting: As) -> None:
             f" FOR VALUES FROM ('{first}T00:00Z') TO ('{first}T00:00:01Z')"
         )
     make_roles(PREFIX)
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         assert rows("SELECT jobs_drop_months('infinity')") == [(f"jobs_message_{old}",)]
     rows_of(f"DROP TABLE jobs_message_{late}")
 
 
 @COMMITS
-def test_a_table_without_a_rule_is_open_to_processes_and_hidden_from_readers(acting: As) -> None:
+def test_a_table_without_a_rule_is_open_to_processes_and_hidden_from_readers() -> None:
     """Made by its owner, as a migration makes it: nobody edits a list."""
     try:
-        with acting(Role.OWNER):
+        with acting_as(Role.OWNER):
             rows_of("CREATE TABLE alerts_brand_new (id bigint GENERATED ALWAYS AS IDENTITY, x int)")
         for role in (Role.WEB, Role.WORKER):
-            with acting(role):
+            with acting_as(role):
                 rows_of("INSERT INTO alerts_brand_new (x) VALUES (1)")
                 rows_of("DELETE FROM alerts_brand_new")
-        with acting(Role.READ), pytest.raises(DatabaseError):
+        with acting_as(Role.READ), pytest.raises(DatabaseError):
             rows_of("SELECT * FROM alerts_brand_new")
     finally:
         rows_of("DROP TABLE IF EXISTS alerts_brand_new")
@@ -300,14 +300,14 @@ def test_a_table_without_a_rule_is_open_to_processes_and_hidden_from_readers(act
 
 @pytest.mark.slow
 @COMMITS
-def test_after_a_migrate_the_owners_new_tables_get_their_own_rule(acting: As, settings: Any) -> None:
+def test_after_a_migrate_the_owners_new_tables_get_their_own_rule(settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
     try:
-        with acting(Role.OWNER):
+        with acting_as(Role.OWNER):
             rows_of("CREATE TABLE pricing_stage_1_new (x int)")
             rows_of("CREATE TABLE pricing_new (x int)")
             grant_after_migrate()
-        with acting(Role.READ):
+        with acting_as(Role.READ):
             rows_of("SELECT * FROM pricing_new")
             with pytest.raises(DatabaseError):
                 rows_of("SELECT * FROM pricing_stage_1_new")
@@ -317,7 +317,7 @@ def test_after_a_migrate_the_owners_new_tables_get_their_own_rule(acting: As, se
 
 @pytest.mark.slow
 @COMMITS
-def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(acting: As, settings: Any) -> None:
+def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(settings: Any) -> None:
     """Of people they read what is on an envelope, and no password or session."""
     fell()
     alice = watcher().user
@@ -328,7 +328,7 @@ def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(acting:
         Client().post("/new-password", {"email": alice.email})
         make()
         mail.outbox = []
-        with acting(Role.WORKER):
+        with acting_as(Role.WORKER):
             drain()
         payments.shutdown()
     purchase.refresh_from_db()
@@ -340,25 +340,23 @@ def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(acting:
 
 @pytest.mark.slow
 @COMMITS
-def test_a_migrate_takes_no_right_that_the_previous_release_may_need_and_make_roles_does(
-    acting: As, settings: Any
-) -> None:
+def test_a_migrate_takes_no_right_that_the_previous_release_may_need_and_make_roles_does(settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
     worker = role_name(PREFIX, Role.WORKER)
     rows_of(f"GRANT SELECT ON accounts_user TO {worker}")  # as it was before
-    with acting(Role.OWNER):
+    with acting_as(Role.OWNER):
         remember_tables_before_migrate()
         grant_after_migrate()
-    with acting(Role.WORKER):
+    with acting_as(Role.WORKER):
         rows_of("SELECT password FROM accounts_user")
     make_roles(PREFIX)
-    with acting(Role.WORKER), pytest.raises(DatabaseError):
+    with acting_as(Role.WORKER), pytest.raises(DatabaseError):
         rows_of("SELECT password FROM accounts_user")
 
 
 @pytest.mark.slow
 @COMMITS
-def test_making_the_roles_again_changes_nothing(acting: As) -> None:
+def test_making_the_roles_again_changes_nothing() -> None:
     rights = (
         "SELECT relname, relowner, relacl::text FROM pg_class WHERE relnamespace = 'public'::regnamespace ORDER BY 1"
     )
