@@ -175,7 +175,7 @@ class Reduction(models.Model):
 
 
 class PriceHistory(models.Model):
-    """Every observed price, in the order of publication. Append-only; rebuilt from the message log."""
+    """Every observed price, in the order of publication. It can be rebuilt from the message log."""
 
     wine = models.ForeignKey(
         "pricing.Wine", on_delete=models.DO_NOTHING, related_name="history", db_constraint=False, db_index=False

@@ -33,13 +33,12 @@ NOTHING = ""
 
 @dataclass(frozen=True)
 class TableRule:
-    """Rights on the tables whose whole name matches. `admin` has those of web and worker too."""
+    """Rights on the tables whose whole name matches."""
 
     tables: str
     reason: str
     web: str = EVERYTHING
     worker: str = EVERYTHING
-    admin: str = NOTHING
     read: str = NOTHING
 
 
@@ -63,22 +62,6 @@ RULES = (
     TableRule("jobs_task_(result|unique_key)", "The results and tracebacks of tasks can contain private data."),
     TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
     TableRule(
-        "pricing_(pricehistory|availability)",
-        "Workers append to the history. Only operators can rebuild it.",
-        web=READ_ONLY,
-        worker=APPEND,
-        admin="UPDATE, DELETE",
-        read=READ_ONLY,
-    ),
-    TableRule(
-        "pricing_removedprice",
-        "Only operators can remove a price.",
-        web=READ_ONLY,
-        worker=READ_ONLY,
-        admin="INSERT, DELETE, UPDATE",
-        read=READ_ONLY,
-    ),
-    TableRule(
         "pricing_movedprice",
         "Corrections give prices to another wine. Which wine they were sent for cannot be changed.",
         web="SELECT, INSERT, UPDATE (wine_id)",
@@ -87,8 +70,8 @@ RULES = (
     ),
     TableRule("pricing_(correction|wrongwinereport|followedbottle)", "These name users, or their alerts and bottles."),
     TableRule(
-        "pricing_(dailyprice|reduction|winedocument|searchword)",
-        "Only workers update projections.",
+        "pricing_(pricehistory|removedprice|availability|dailyprice|reduction|winedocument|searchword)",
+        "Only workers update the price history and the other projections.",
         web=READ_ONLY,
         read=READ_ONLY,
     ),
@@ -160,9 +143,9 @@ def find_rule(table: str) -> TableRule | None:
 
 
 def declared_rights(table: str, role: Role) -> str:
-    """Returns the rights of a role other than the owner, in the syntax of GRANT."""
+    """Returns the rights of a role other than the owner, in the syntax of GRANT. Admin only inherits its rights."""
     rule = find_rule(table) or TableRule(table, "The default.")
-    return {Role.WEB: rule.web, Role.WORKER: rule.worker, Role.ADMIN: rule.admin, Role.READ: rule.read}[role]
+    return {Role.WEB: rule.web, Role.WORKER: rule.worker, Role.ADMIN: NOTHING, Role.READ: rule.read}[role]
 
 
 def role_name(prefix: str, role: Role) -> str:
