@@ -19,6 +19,7 @@ RELEASES = [
     "1ba2d2e0",
     "d84541d0",
     "0402a33b",
+    "a4b64f2a",
 ]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]

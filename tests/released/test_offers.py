@@ -12,10 +12,11 @@ from jobs.admin.base import change_url
 from jobs.lib.database import fetch_tuples
 from pricing.models import AnyOffer
 from tests.helpers import cast
-from tests.released import PREVIOUS_RELEASE, dumps
+from tests.released import dumps
 
 pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 TWO_TABLES = "df7fc0de"  # each counted its IDs for itself
+TWO_PAGES = "0402a33b"  # the last release with a page for each partition
 OPENED_A_PAGE = ["view_offer", "change_offer", "view_specialoffer", "change_specialoffer"]
 OPENED_NO_PAGE = ["add_offer", "delete_specialoffer", "view_wine"]
 OFFERS = """
@@ -43,7 +44,7 @@ FROM django_content_type WHERE model = 'offer'
 """
 
 
-@pytest.fixture(scope="module", params=[TWO_TABLES, PREVIOUS_RELEASE], autouse=True)
+@pytest.fixture(scope="module", params=[TWO_TABLES, TWO_PAGES], autouse=True)
 def offers_before(request, django_db_setup, django_db_blocker):
     with django_db_blocker.unblock(), dumps.connect_to(request.param):
         with connection.cursor() as cursor:

@@ -39,6 +39,7 @@ from jobs.tasks.api import task
 from jobs.testing import run_job, run_pending
 from pricing.catalogues import importer
 from pricing.corrections.services import undo
+from pricing.following.sources import rates
 from pricing.freshness.lapses import is_warned, senders_with_offers
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.history.rebuilding import compare_with_log
@@ -62,6 +63,7 @@ from security.encryption import unseal
 from tests.helpers import database_clock, databases, rights
 from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
+from tests.helpers.catalogues import uploading
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.stages import OneAfterTheOther
 from tests.helpers.feeds import shops
@@ -1122,3 +1124,80 @@ def test_its_waiting_cases_get_offers_after_the_answer_that_prices_are_for_the_w
 
     assert list_prices("mch_2003") == [23, 26, 58]
     assert AnyOffer.objects.get(wine__name__contains="Pradelune").price_usd == 58
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+@pytest.mark.usefixtures("without_pauses")
+def test_its_six_waiting_deliveries_give_two_emails_and_one_is_for_its_converted_alert(upgraded: Values) -> None:
+    assert Delivery.objects.count() == 6
+    assert Alert.objects.values_list("target", "currency").get(pk=89) == (Decimal("54.85"), "EUR")
+    assert collect_emails() == [(CHARLIE, "$66"), (INES, "$55")]
+    assert not Delivery.objects.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_kept_list_is_read_again_after_the_answer_that_prices_are_for_the_whole_case(upgraded: Values) -> None:
+    collect_emails()
+    assert list_prices("mch_cave_lormeau") == [18, 23, 24, 26, 37, 348]
+
+    merchant_page = uploading.sign_in(Client()).get("/shops/merchants/mch_cave_lormeau")
+    preview = uploading.press(merchant_page, "Change answers")
+    uploading.press(uploading.press(preview, "Show offers", **{"sheet0-unit": "case"}), "Publish prices")
+    while run_pending(delayed=True):
+        pass
+
+    assert list_prices("mch_cave_lormeau") == [18, 23, 24, 26, 37, 58]
+    assert AnyOffer.objects.get(wine__name__contains="Marlevigne", withdrawn_at=None).price_usd == 58
+    assert DeadLetter.objects.count() == 3
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_lapsed_offers_return_and_only_new_prices_are_emailed(upgraded: Values, tmp_path: Path) -> None:
+    collect_emails()
+    import_list(
+        "mch_cave_lormeau",
+        tmp_path,
+        "sku,name,pack,price",
+        "L1,Domaine Corvelane Morgon 2022,1,19.00",
+        "L2,Bodega Arnedillo Bierzo 2020,1,28.00",
+        "L3,Domaine Tessandier Fleurie 2022,1,39.00",
+        "L4,Château Marlevigne Pauillac 2016,6,348.00",
+        "L5,Quinta do Sobralvo Bairrada 2018,1,23.00",
+        "L6,Weingut Eschenhalde Silvaner 2022,1,18.00",
+        "L7,Mas Rocallosa Montsant 2020,1,26.00",
+        "L8,Tenuta Valserena Etna Rosso 2021,1,37.00",
+    )
+
+    assert collect_emails() == [(JONAS, "$39"), (YUSUF, "$19")]
+    assert list_prices("mch_cave_lormeau") == [18, 19, 23, 26, 28, 37, 39, 348]
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+@pytest.mark.usefixtures("quayside", "without_pauses")
+def test_its_waiting_preview_can_be_answered_and_published(upgraded: Values) -> None:
+    assert list_prices("mch_maison_ardel") == []
+    preview = uploading.sign_in(Client()).get(reverse("list-preview", args=[3]), follow=True)
+    uploading.publish(preview, currency="USD", tax="included")
+    assert list_prices("mch_maison_ardel") == [16, 31]
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+def test_retention_deletes_only_its_discarded_dead_letter(upgraded: Values, monkeypatch: pytest.MonkeyPatch) -> None:
+    set_clock(monkeypatch, timezone.now() + timedelta(days=31))
+    run_job("dead-letter-retention")
+    assert dict(DeadLetter.objects.values_list("pk", "decision")) == {1: "", 2: "quarantine"}
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+def test_its_merchants_link_shows_that_the_buyer_wants_to_cancel(upgraded: Values, settings: Any) -> None:
+    settings.SECRET_KEY = dumps.SECRET_KEY
+    page = Client().get("/ship/pur_ee2dab203ebc1163767a:N2k4gUXVGPFrSCRQrwrgzWJC4eycoNeM2Cv1ZZRC5dM")
+    assert "The buyer wants to cancel this order." in page.text
+
+
+@pytest.mark.parametrize("upgraded", ["a4b64f2a"], indirect=True)
+def test_its_daily_exchange_rates_stay_declined(upgraded: Values) -> None:
+    run_job("needed-rates")
+    assert not rates.subscriptions().exists()

@@ -245,7 +245,7 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
     before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines")
     before.manage("import_catalogue", MERCHANT, str(price_list))
     with psycopg.connect(url, autocommit=True) as database:
-        prices = database.execute("SELECT price_usd FROM pricing_offer WHERE merchant_id = %s", [MERCHANT])
+        prices = database.execute("SELECT price_usd FROM pricing_anyoffer WHERE merchant_id = %s", [MERCHANT])
         assert prices.fetchall() == [(31,)]
         database.execute("TRUNCATE cellars_night, cellars_valuation")
         before.manage("value_cellars")
@@ -278,19 +278,8 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column address_changes of accounts_user. "
-        "This code does not know the column before_redrive of jobs_deadletter. "
-        "This code does not know the column sheet_answers of pricing_cataloguesettings. "
-        "This code does not know the column short_files of pricing_cataloguesettings. "
-        "This code does not know the column changes of pricing_cataloguefile. "
-        "This code does not know the column preview of pricing_cataloguefile. "
-        "This code does not know the column title of pricing_catalogueremark. "
-        "This code does not know the column price of pricing_missingrow. "
-        "This code does not know the column ends_at of pricing_listing. "
-        "This code does not know the column is_only_untaxed of pricing_winedocument. "
-        "This code does not know the column is_contradicted of pricing_pricesource. "
-        "This code does not know the column currency of alerts_decision.",
+        # It lacks nothing, and would only warn of columns that were added since.
+        "all tables and columns exist",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
@@ -311,22 +300,22 @@ from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
-WINES = ("wn_54788f50ab06", "wn_88498f8bded1", "wn_4c8c6edf9b00")
+WINES = ("wn_6f85b4bb5f60", "wn_eacf61bfeae2", "wn_51040fce62f4")
 
 def watch():
     Alert.objects.filter(wine__in=WINES).delete()
     now, target = timezone.now(), {"kind": Alert.Kind.THRESHOLD, "target": Decimal(46), "currency": "USD"}
     bob, charlie = (User.objects.get(email=f"{name}@mailbox.example") for name in ("bob", "charlie"))
-    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("almenzar")), now=now)
+    create_alert(user=bob, wine=None, alert_request=AlertRequest(**target, search=SavedSearch("eschenhalde")), now=now)
     wine = Wine.objects.get(pk=WINES[1])
     create_alert(user=charlie, wine=wine, alert_request=AlertRequest(**target, any_vintage=True), now=now)
 
 def sell_out():
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_2002")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_cave_lormeau")
     withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
 
 def send(price):
-    now, shop = timezone.now(), Merchant.objects.get(pk="mch_2002")
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_cave_lormeau")
     for wine_id in WINES:
         record_observations(
             merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
@@ -340,7 +329,7 @@ def finish():
     while run_pending(*names, delayed=True):
         pass
     print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
-    assert not any("Quervalle" in email.body for email in mail.outbox)
+    assert not any("Valserena" in email.body for email in mail.outbox)
 """
 
 
@@ -356,7 +345,7 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     for release in releases:
         code = release.manage("shell", "-v", "0", "-c", "import alerts; print(alerts.__file__)")
         assert Path(code) == release.folder / "alerts/__init__.py", "each release runs its own code"
-    assert run(before, "send(50); finish(); watch(); finish(); send(44)") == ["emails: 27 66", "emails:"]
+    assert run(before, "send(50); finish(); watch(); finish(); send(44)") == ["emails: 55 66", "emails:"]
     assert run(after, "finish(); send(42); finish()") == ["emails: 44 44", "emails:"]
     before.manage("migrate", "-v", "0")  # as when an old host restarts
     run(before, "send(30)")
