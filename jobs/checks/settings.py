@@ -44,12 +44,3 @@ def check_setting_names(**_: Any) -> Iterable[CheckMessage]:
             yield Warning(
                 f"The queue has no setting {PREFIX}{name}.", hint=f"Did you mean {PREFIX}{similar[0]}?", id="jobs.W005"
             )
-
-
-@register()
-def check_metrics_retention(**_: Any) -> Iterable[CheckMessage]:
-    """Stops a project that has chosen its retention under a former name, before the default deletes its metrics."""
-    if hasattr(project, "GAUGE_RETENTION"):
-        yield Error(
-            "The setting GAUGE_RETENTION has a new name.", hint="Rename it to METRICS_RETENTION.", id="jobs.E032"
-        )

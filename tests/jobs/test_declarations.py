@@ -86,7 +86,6 @@ def test_a_prefixed_setting_comes_before_a_plain_one_and_that_before_the_default
         ("SCHEDULE", "mistyped.schedule", ["jobs.W004"]),
         ("RUNBOOKS", ["fire", "flood"], ["jobs.W004"]),
         ("JOBS_ROUTES", "shop.routes", ["jobs.W005"]),
-        ("GAUGE_RETENTION", timedelta(days=30), ["jobs.E032"]),
         ("JOBS_BOARD_COLOUR", "green", []),
         ("TIME_ZONE", "Europe/Berlin", []),
     ],

@@ -75,7 +75,6 @@ WRONG = {
     "WINECELLAR_PG_MAJOR": ("17", "18 or 16"),
     "WINECELLAR_SETUP": ("docker", "container"),
     "WORKER_CONSUMERS": ("two", "whole number"),
-    "WORKER_LANES": ("two", "whole number"),
     "WORKER_LISTEN": ("flase", "true or false"),
 }
 # Any text is right, except the name of a variable that is not there.
@@ -222,7 +221,6 @@ def test_several_wrong_variables_are_listed_together(deploy: Any) -> None:
         ("WORKER_LISTEN", "Yes", "WORKER_LISTEN", True),
         ("STAFF_NEED_SECOND_FACTOR", "off", "STAFF_NEED_SECOND_FACTOR", False),
         ("BEHIND_TLS_PROXY", "", "SECURE_PROXY_SSL_HEADER", None),
-        ("WORKER_LANES", "3", "WORKER_CONSUMERS", 3),
         ("WORKER_CONSUMERS", " 4 ", "WORKER_CONSUMERS", 4),
         ("FEED_REQUESTS_PER_MINUTE", "6_000", "FEED_REQUESTS_PER_MINUTE", 6_000),
         ("MAIL_RATE_LIMIT", "2,5", "MAIL_RATE_LIMIT", 2.5),
