@@ -178,12 +178,6 @@ class DeadLetter(models.Model):
                 fields=["subscription_name", "waits_from"],
                 condition=Q(waits_from__isnull=False),
             ),
-            # Remove after 0.15.0: the monitor of 0.14.0 reads this index.
-            models.Index(
-                name="jobs_deadletter_goes",
-                fields=["subscription_name", "dead_lettered_at"],
-                condition=Q(waits_from__isnull=False),
-            ),
             # A redrive's next batch, and its counts.
             models.Index(
                 name="jobs_deadletter_redrive",

@@ -19,20 +19,10 @@ from pricing.models.offer_details import OfferDetails
 from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
-# Remove after 0.15.0: staff keep these for the two pages of offers in 0.14.0.
-UNUSED_PERMISSIONS = (
-    ("add_offer", "Unused (add offer)"),
-    ("change_offer", "Unused (change offer)"),
-    ("delete_offer", "Unused (delete offer)"),
-    ("add_specialoffer", "Unused (add special offer)"),
-    ("change_specialoffer", "Unused (change special offer)"),
-    ("delete_specialoffer", "Unused (delete special offer)"),
-    ("view_specialoffer", "Unused (view special offer)"),
-)
 
 
-# Remove after 0.15.0: 0.14.0 reads the table's partitions, pricing_offer and pricing_specialoffer, and its doctor looks
-# for their own constraints. They have the foreign keys and the primary keys, and draw their IDs from one sequence.
+# Remove after 0.16.0: the table's partitions, pricing_offer and pricing_specialoffer, since 0.15.0 restores no backup
+# without the first. They have the foreign keys and the primary keys, and pricing_restore_amounts() reads the first.
 class AnyOffer(OfferDetails):
     """A merchant's current price of a bottle of a wine on one set of terms, and the source of truth for it.
 
@@ -65,7 +55,7 @@ class AnyOffer(OfferDetails):
     class Meta:
         verbose_name = "offer"
         default_permissions = ()
-        permissions = (("view_offer", "Can view offer"), *UNUSED_PERMISSIONS)
+        permissions = (("view_offer", "Can view offer"),)
         constraints = (
             models.UniqueConstraint(name="pricing_anyoffer_key", fields=["wine", "merchant", "terms"]),
             models.CheckConstraint(name="pricing_anyoffer_price", condition=Q(price_usd__gt=0)),

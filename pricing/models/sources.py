@@ -232,11 +232,6 @@ class ListWait(models.Model):
     )
     entered_price = native_price_field("The webhook’s price. Visitors may see another.")
     displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
-    # Remove after 0.15.0: 0.14.0 reads these two columns.
-    discounted_price = native_price_field("What it has displayed after a plugin’s discount.")
-    has_new_details = models.BooleanField(
-        default=False, db_default=False, help_text="Whether that price has another name or tax than its listing."
-    )
     is_urgent = models.BooleanField(default=False, help_text="Whether we keep asking the shop for it.")
     asked_at = models.DateTimeField(null=True, help_text="Since when it waits for the next request for products.")
 

@@ -365,13 +365,6 @@ _ANSWERS: dict[str, Schema] = {
 # --- Catalogue files --------------------------------------------------------------------------------------------
 
 _FILE_ID: Schema = {"description": "The ID of the file.", "type": "integer", "minimum": 1}
-_LAPSING = _object(
-    "A listing that your files lack.",
-    {
-        "listing": _text("Your own ID."),
-        "ends_on": _text("From this day, the next file without the row ends its offer. For example, 2027-01-31."),
-    },
-)
 _PROBLEM = _object(
     "A problem, the number of rows that have it, and the first of them.",
     {
@@ -455,8 +448,6 @@ _CATALOGUES: dict[str, Schema] = {
             ),
             "absent_listings": _list(_text(), f"Your own IDs of the first {settings.CATALOGUE_REMARKS:,} of them."),
             "withdrawn": _count("Offers marked as out of stock because they are missing."),
-            "lapsing": _count("0, except in the reports of earlier releases, which ended missing rows after 30 days."),
-            "lapsing_listings": _list(_LAPSING, "Empty, except in those reports."),
             "lapsed": _count("Offers that this file has taken offline because their rows are missing."),
             "notes": _list(_text(), "Human-readable notes about the whole file."),
             "sheets": _list(_SHEET, "How each sheet was read. A CSV file has one, an XML file none."),

@@ -13,6 +13,7 @@ from jobs.lib.database import fetch_tuples
 from pricing.models import AnyOffer
 from tests.helpers import cast
 from tests.released import dumps
+from winecellar.accounts.models import User
 
 pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 TWO_TABLES = "df7fc0de"  # each counted its IDs for itself
@@ -98,16 +99,16 @@ def test_a_group_that_saw_neither_page_sees_no_offers(group):
 
 
 def test_a_user_who_saw_only_special_offers_may_view_offers():
-    user = Permission.objects.get(codename="view_specialoffer").user_set.earliest("pk")
+    user = User.objects.earliest("pk")
     assert user.user_permissions.filter(codename="view_offer").exists()
 
 
-# Remove after 0.15.0: 0.14.0 asks for these permissions.
 @pytest.mark.parametrize("group", OPENED_A_PAGE + OPENED_NO_PAGE)
-def test_a_group_keeps_its_permission_under_a_key_that_a_new_database_has(group):
+def test_a_group_has_only_permissions_that_a_new_database_has(group):
     """Otherwise `loaddata` would refuse the site's fixtures."""
-    assert member_of(group).has_perm(f"pricing.{group}")
-    assert Permission.objects.get(codename=group).content_type.model_class() is not None
+    held = Permission.objects.filter(group__name=group).values_list("content_type__model", "codename")
+    kept = {"view_wine": [("wine", "view_wine")], **{name: [("anyoffer", "view_offer")] for name in OPENED_A_PAGE}}
+    assert list(held) == kept.get(group, [])
 
 
 def test_the_admins_log_keeps_an_entry_about_an_offer():

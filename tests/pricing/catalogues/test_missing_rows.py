@@ -87,7 +87,7 @@ def answer(client, merchant, short_files):
 def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
     send(0, ALL)
     shown = report.as_json(send(1, SEVEN))
-    assert (shown["absent"], shown["lapsed"], shown["withdrawn"], shown["lapsing"]) == (3, 3, 0, 0)
+    assert (shown["absent"], shown["lapsed"], shown["withdrawn"]) == (3, 3, 0)
     assert shown["notes"] == ["Listings missing from this file: 3. Offers taken offline until their rows return: 3."]
     assert (gone(), questions()) == ([8, 9, 10], [])
     for day, is_lapsed in ((7, True), (9, False)):

@@ -44,7 +44,7 @@ def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest
         dumps.restore(PREVIOUS_RELEASE, databases.url(SOURCE))
         with dumps.at_its_time(databases.url(SOURCE)), databases.connected_to(SOURCE):
             call_command("migrate", verbosity=0)
-            # The newest offer is in the partition that does not own the sequence.
+            # The newest offer is in the second partition.
             connection.cursor().execute("UPDATE pricing_specialoffer SET id = nextval('pricing_offer_id_seq')")
             call_command("dumpdata", *PORTABLE, output=str(path))
         with databases.connected_to(COPY):

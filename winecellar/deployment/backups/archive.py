@@ -23,7 +23,7 @@ from winecellar.deployment.stored_secrets import SEALED, SECRET_COLUMNS, SecretC
 
 MAGIC = b"PGDMP"  # of pg_dump's custom format
 # Every release has these. A dump of some tables, of the schema alone or of the data alone lacks one.
-CORE_TABLES = ("django_migrations", "accounts_user", "alerts_alert", "pricing_wine", "pricing_offer", "jobs_delivery")
+CORE_TABLES = ("django_migrations", "accounts_user", "alerts_alert", "pricing_wine", "jobs_delivery")
 QUEUE_SCHEMA = re.compile(r"(?m)^\d+; \d+ \d+ FUNCTION (.+) jobs_make_months\(")
 MIGRATION_ROW = re.compile(r"(?m)^\d+\t(\w+)\t(\w+)\t")
 

@@ -26,6 +26,10 @@ TRIGGERS = {
 KEPT_COLUMNS = {
     # The SQL of pricing/catalogues/diff.py and pricing/listings/identifying/known_wines.py reads them.
     "pricing_wine": {"names", "words"},
+    # Remove after 0.16.0, with the columns: 0.15.0 reads them.
+    "pricing_cataloguefile": {"lapsing", "lapsing_listings"},
+    "pricing_listing": {"is_pair_assumed"},
+    "pricing_listwait": {"discounted_price", "has_new_details"},
 }
 # What REINDEX CONCURRENTLY appends to the new index, and later to the old one. It adds a number if the name is taken.
 REINDEX_COPY = re.compile(r"_cc(new|old)\d*$")
