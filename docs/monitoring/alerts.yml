@@ -288,18 +288,6 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/missing-prices.md
-      - alert: ShopSilent
-        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="shop-silent"})'
-        labels: {severity: warn}
-        annotations:
-          summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/missing-prices.md
-      - alert: SourceFailing
-        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="source-failing"})'
-        labels: {severity: warn}
-        annotations:
-          summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/missing-prices.md
       - alert: ColumnsUnclear
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="columns-unclear"})'
         labels: {severity: warn}

@@ -61,19 +61,6 @@ class Alarm:
 
 
 @dataclass(frozen=True)
-class ReplacedAlarms:
-    """The alarms of earlier releases that the alarm `successor` replaces.
-
-    `name_of` returns the earlier alarm and subject for a subject of the successor, or None if there was none. An open
-    incident of that name is continued. Prometheus and the webhook still get that name, since rules depend on it.
-    """
-
-    successor: str
-    alarms: tuple[str, ...]
-    name_of: Callable[[str], tuple[str, str] | None]
-
-
-@dataclass(frozen=True)
 class HealthCheck:
     """Finds the conditions of some alarms.
 
@@ -88,13 +75,7 @@ class HealthCheck:
     runbook: str = ""
     page: Callable[[str], str] | None = None
     remedy: Callable[[str], tuple[str, str]] | None = None
-    replaces: ReplacedAlarms | None = None
     can_wait: bool = False
-
-    @property
-    def names(self) -> tuple[str, ...]:
-        """Returns the names of the alarms whose incidents this check decides about, with those that it replaces."""
-        return (*self.alarms, *(self.replaces.alarms if self.replaces else ()))
 
 
 WARN, PAGE = Severity.WARN, Severity.PAGE

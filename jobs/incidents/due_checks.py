@@ -31,7 +31,7 @@ class DueChecks:
         alarms = _read_alarms_with_incidents()
         if alarms is None or alarms.intersection(CHECK_ALARMS):
             return checks
-        return [check for check in checks if check not in waiting or alarms.intersection(check.names)]
+        return [check for check in checks if check not in waiting or alarms.intersection(check.alarms)]
 
     def note_results(self, conditions: Iterable[Condition], checked: Collection[str], now: datetime) -> None:
         self._passed_at |= dict.fromkeys(checked, now)

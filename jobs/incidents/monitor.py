@@ -220,7 +220,7 @@ def run_health_checks(now: datetime, checks: list[HealthCheck] | None = None) ->
             )
         else:
             conditions += found
-            checked += check.names
+            checked += check.alarms
     return conditions, checked
 
 

@@ -11,7 +11,6 @@ from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.registry import Collector
 
 from jobs.conf import settings
-from jobs.incidents.runbooks import released_name
 from jobs.incidents.snapshot import DEAD_LETTER_AGES, MetricsSnapshot
 from jobs.metrics.calculations import GROWING, PartitionMetrics
 from jobs.models import Incident
@@ -182,7 +181,7 @@ def _rest(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
                  (((severity,), sum(i.severity == severity for i in snapshot.incidents))
                   for severity in Incident.Severity.values), ("severity",))  # fmt: skip
     yield _gauge("incident_open_seconds", "Time since the incident opened.",
-                 (((*released_name(i.alarm, i.subject), str(i)), (snapshot.now - i.opened_at).total_seconds())
+                 (((i.alarm, i.subject, str(i)), (snapshot.now - i.opened_at).total_seconds())
                   for i in snapshot.incidents if i.opened_at), ("alarm", "subject", "title"))  # fmt: skip
     yield _gauge("census_age_seconds", "How old the counts of the queue are.",
                  [((), snapshot.age.total_seconds())])  # fmt: skip

@@ -21,7 +21,7 @@ from jobs.incidents import notifications, selectors
 from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.notifications import Change
 from jobs.incidents.rules import IncidentStep, find_cause, next_step
-from jobs.incidents.runbooks import all_alarms, default_title, released_name
+from jobs.incidents.runbooks import all_alarms, default_title
 from jobs.lib.database import fetch_value
 from jobs.lib.database.schemas import SCHEMA_KEY
 from jobs.lib.logs import Logger
@@ -72,7 +72,6 @@ class _Evaluation:
 
     def update(self, checked: set[str]) -> None:
         for key, condition in self._found.items():
-            self._continue_replaced(condition)
             self._incidents[key] = _save_condition(self._incidents.get(key), condition, self._now)
         causes = {key: self._find_root(condition) for key, condition in self._found.items()}
         self._explaining = {cause.pk for cause in causes.values() if cause}
@@ -85,14 +84,6 @@ class _Evaluation:
                 found = self._found.get((first.alarm, first.subject))
                 first.title = f"{_title(found) if found else first.title}, and {len(others)} more"
                 first.save(update_fields=["title"])
-
-    def _continue_replaced(self, condition: Condition) -> None:
-        """Renames the incident that an earlier release has opened for the same problem. Nobody is notified again."""
-        key, released = (condition.alarm, condition.subject), released_name(condition.alarm, condition.subject)
-        if key not in self._incidents and released in self._incidents:
-            incident = self._incidents[key] = self._incidents.pop(released)
-            incident.alarm, incident.subject = key
-            incident.save(update_fields=["alarm", "subject"])
 
     def _find_root(self, condition: Condition) -> Incident | None:
         """Returns the incident that explains the condition and is not explained itself."""

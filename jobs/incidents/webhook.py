@@ -43,12 +43,11 @@ def post_webhook(notification: IncidentNotification) -> None:
 
 def _webhook_body(notification: IncidentNotification) -> bytes:
     incident = notification.incident
-    alarm, subject = runbooks.released_name(incident.alarm, incident.subject)
     data = {
         "incident": incident.pk,
-        "alarm": alarm,
+        "alarm": incident.alarm,
         "title": str(incident),
-        "subject": subject,
+        "subject": incident.subject,
         "severity": incident.severity,
         "summary": incident.summary,
         "since": utc(incident.since),

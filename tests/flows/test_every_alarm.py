@@ -15,7 +15,7 @@ from jobs import maintenance, scheduled_jobs
 from jobs.email import transport
 from jobs.errors import RefusedError, TransientError
 from jobs.incidents import prometheus
-from jobs.incidents.runbooks import all_alarms, released_name
+from jobs.incidents.runbooks import all_alarms
 from jobs.incidents.selectors import open_incidents
 from jobs.incidents.snapshot import read_metrics
 from jobs.lib import database
@@ -313,12 +313,10 @@ def a_merchant_stops(site, request):
     stop_after_eight_days(site, arrivals.API)
 
 
-@opens("shop-silent")
 def webhooks_stop(site, request):
     stop_after_eight_days(site, "shopify")
 
 
-@opens("source-failing")
 def a_shop_is_never_read(site, request):
     PriceSource.objects.create(address="https://shop.example", kind="feed", followed_at=site.now)
     site.run_for(4 * DAY, 4 * DAY)
@@ -434,13 +432,22 @@ def test_an_alarm_opens_by_itself_and_is_reported(site, request, alarm):
     site.step()
     assert not Incident.objects.exists()
     SCENARIOS[alarm](site, request)
-    incidents = {released_name(each.alarm, each.subject)[0]: each for each in open_incidents()}
+    incidents = {each.alarm: each for each in open_incidents()}
     assert alarm in incidents, list(Incident.objects.values_list("alarm", "summary", "opened_at", "cause__alarm"))
     assert str(incidents[alarm]) in [email.subject for email in site.emails]
     if alarm not in prometheus_rules.OUTSIDE_ALARMS:
         series = f'jobs_incident_open_seconds{{alarm="{alarm}"'
         assert series in prometheus_rules.render()
         assert series in exported(site)
+
+
+@pytest.mark.expensive
+@pytest.mark.parametrize("scenario", [webhooks_stop, a_shop_is_never_read])
+def test_silent_webhooks_and_a_failing_shop_are_reported_as_missing_prices(site, request, scenario):
+    scenario(site, request)
+    [incident] = [each for each in open_incidents() if each.alarm == "prices-missing"]
+    assert str(incident) in [email.subject for email in site.emails]
+    assert f'jobs_incident_open_seconds{{alarm="prices-missing",subject="{incident.subject}"' in exported(site)
 
 
 @pytest.mark.expensive

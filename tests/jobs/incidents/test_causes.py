@@ -348,6 +348,6 @@ def test_an_email_that_could_not_be_sent_before_all_was_over_is_left_out(
 
 
 def test_a_condition_of_the_product_needs_no_title(site: WatchedSite) -> None:
-    plain = Condition("shop-silent", "mch_082 shopify", WARN, "Silent.")
+    plain = Condition("prices-missing", "mch_082 shopify", WARN, "Silent.")
     incidents_store.record([plain], checked=[plain.alarm], now=site.now, opens_after={}, closes_after=MINUTE)
     assert str(Incident.objects.get()) == "Prices no longer arrive: mch_082 shopify"

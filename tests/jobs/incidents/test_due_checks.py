@@ -82,10 +82,10 @@ def test_a_clock_that_is_set_back_does_not_prolong_the_wait(site, minor):
 
 def test_a_problem_whose_incident_could_not_be_saved_is_checked_again(site, minor):
     due = DueChecks()
-    due.note_results([minor.condition], minor.check.names, site.now)
+    due.note_results([minor.condition], tuple(minor.check.alarms), site.now)
     assert due.select([minor.check], site.now) == [minor.check]
 
 
 def test_no_urgent_alarm_of_the_site_can_wait():
-    waiting = [alarm for check in monitor.health_checks() if check.can_wait for alarm in check.names]
+    waiting = [alarm for check in monitor.health_checks() if check.can_wait for alarm in check.alarms]
     assert {all_alarms()[alarm].severity for alarm in waiting} == {WARN}

@@ -1,6 +1,7 @@
 """One alarm says that a merchant's prices no longer arrive, whatever their way."""
 
 from datetime import timedelta
+from importlib import import_module
 from io import StringIO
 
 import pytest
@@ -11,6 +12,7 @@ from django.utils import timezone
 
 from jobs.incidents import monitor, notifications, prometheus
 from jobs.incidents.snapshot import read_metrics
+from jobs.lib.database import execute
 from jobs.models import Incident
 from jobs.testing import run_pending
 from pricing.feeds import arrivals
@@ -208,19 +210,19 @@ def released_incidents(merchant):
     times = {"since": now, "opened_at": now, "notified_at": now, "last_true_at": now}
     for alarm, subject in names:
         Incident.objects.create(alarm=alarm, subject=subject, severity="warn", summary="No prices.", **times)
-    return names
+    execute(import_module("pricing.migrations.0093_one_alarm_for_missing_prices").RENAME_INCIDENTS)
+    return [f"{merchant.pk} shopify", f"source {source.pk}"]
 
 
-def test_incidents_of_an_earlier_release_go_on_and_keep_their_names_in_prometheus(released_incidents):
+def test_incidents_of_an_earlier_release_go_on_under_the_alarms_present_name(released_incidents):
     before = set(Incident.objects.values_list("pk", flat=True))
     assert emails_of_monitor(timezone.now() + HOUR) == []
     assert set(Incident.objects.values_list("pk", "alarm", "closed_at")) == {
         (pk, "prices-missing", None) for pk in before
     }
     exported = prometheus.render_metrics(read_metrics(timezone.now())).decode()
-    for alarm, subject in released_incidents:
-        assert f'jobs_incident_open_seconds{{alarm="{alarm}",subject="{subject}"' in exported
-    assert 'alarm="prices-missing"' not in exported
+    for subject in released_incidents:
+        assert f'jobs_incident_open_seconds{{alarm="prices-missing",subject="{subject}"' in exported
 
 
 @pytest.mark.slow
