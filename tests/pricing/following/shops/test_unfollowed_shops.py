@@ -60,9 +60,26 @@ def test_the_upgrade_hides_the_prices_that_no_file_has_given_unless_we_read_the_
         shop.follow()
     if way == "paused":
         services.pause(source=shop.source, now=timezone.now())
-    Listing.objects.filter(system_id="woocommerce/11").update(price_digest=None)
+    # As a webhook has left it
+    Listing.objects.filter(system_id="woocommerce/11").update(price_digest=None, occurred_at=timezone.now())
     run_job("webhook-prices")
     assert list(AnyOffer.objects.exclude(lapsed_at=None).values_list("price_usd", flat=True)) == hidden
+
+
+@pytest.mark.parametrize("since_then", ["the site was off", "the shop was paused"])
+def test_the_upgrade_spares_a_price_that_a_followed_shop_has_answered(shop, since_then, settings):
+    shop.follow()
+    shop.products[0].variants[0].regular = Decimal(27)
+    shop.report_product(shop.products[0])
+    shop.settle()
+    assert Listing.objects.get(system_id="woocommerce/11").price_digest is None
+
+    if since_then == "the site was off":
+        PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.SOURCE_ALARM_AFTER)
+    else:
+        services.pause(source=shop.source, now=timezone.now())
+    run_job("webhook-prices")
+    assert shop.offers() == shop.best_prices()
 
 
 def test_a_removed_shop_also_loses_the_price_that_it_has_answered_since_its_last_list(shop):
