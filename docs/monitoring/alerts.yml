@@ -102,6 +102,12 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/postgres-failover.md
+      - alert: OutOfSpace
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="out-of-space"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/postgres-failover.md
       - alert: PartitionHot
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="partition-hot"})'
         labels: {severity: warn}

@@ -106,7 +106,7 @@ BREAKER_ALARMS = {
     ),
 }
 _QUEUE_CAUSES = ("no-worker", "subscription-unserved", "provider-away")
-_WAIT_CAUSES = (*_QUEUE_CAUSES, "type-unknown", "connection-refused")
+_WAIT_CAUSES = (*_QUEUE_CAUSES, "type-unknown", "connection-refused", "out-of-space")
 _PARTITION_CAUSES = ("partition-hot", "message-cycling")
 QUEUE_ALARMS = {
     "subscription-unserved": Alarm(
@@ -123,6 +123,7 @@ QUEUE_ALARMS = {
     "connection-refused": Alarm(
         "The database refuses connections for {subject}", WARN, "postgres-failover#out-of-connections"
     ),
+    "out-of-space": Alarm("The database has no space for {subject}", WARN, "postgres-failover#out-of-space"),
     # These two hold only together with `queue-behind`. As its symptoms, they would never notify anybody.
     "partition-hot": Alarm("A partition is hot: {subject}", WARN, "hot-partition", symptom_of=_WAIT_CAUSES),
     "message-cycling": Alarm("A message keeps failing: {subject}", WARN, "poison-message", symptom_of=_WAIT_CAUSES),

@@ -22,6 +22,7 @@ from jobs.metrics.calculations import PartitionMetrics, SubscriptionMetrics
 from jobs.metrics.counters import (
     APPLIED,
     ERROR,
+    FULL_DISK,
     REFUSED,
     TASK_DEAD_LETTERED,
     TASK_RETRIED,
@@ -155,7 +156,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime, counted_at:
     backlogs = read_earlier_backlogs(now) if any(sample.depth > sample.delayed for sample in samples) else {}
     latencies_since = now - settings.METRICS_LATENCY_WINDOW
     kinds = dict.fromkeys([APPLIED, ERROR, *TASK_OUTCOMES.values()], latencies_since)
-    occurrences = read_occurrences({**kinds, UNKNOWN: since, REFUSED: since})
+    occurrences = read_occurrences({**kinds, UNKNOWN: since, REFUSED: since, FULL_DISK: since})
     arrivals, undecided = read_arrival_histories(now - DAY), counting.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
@@ -174,6 +175,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime, counted_at:
             errors=occurrences.get((ERROR, s.pk), {}),
             unknown_types=occurrences.get((UNKNOWN, s.pk), {}),
             refused_connections=occurrences.get((REFUSED, s.pk), {}),
+            full_disk_errors=occurrences.get((FULL_DISK, s.pk), {}),
             task_attempts={outcome: occurrences.get((kind, s.pk), {}) for outcome, kind in TASK_OUTCOMES.items()},
             arrivals=arrivals.get(s.pk),
             dead_letters=undecided.get(s.name, ()),

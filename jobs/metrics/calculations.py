@@ -162,6 +162,7 @@ class SubscriptionMetrics:
     publication to effect, by bucket. `dead_letters`: undecided ones by age (snapshot.DEAD_LETTER_AGES).
     `provider`: the circuit breaker of the service that its handler needs. `task_attempts`: by outcome and task.
     `unknown_types`: also the names of unknown tasks. `refused_connections`: by the database's reason.
+    `full_disk_errors`: by the task or message type, with the database's reason.
     """
 
     name: str
@@ -173,6 +174,7 @@ class SubscriptionMetrics:
     errors: Mapping[str, int] = field(default_factory=dict)
     unknown_types: Mapping[str, int] = field(default_factory=dict)
     refused_connections: Mapping[str, int] = field(default_factory=dict)
+    full_disk_errors: Mapping[str, int] = field(default_factory=dict)
     task_attempts: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     arrivals: ArrivalHistory | None = None
     dead_letters: Sequence[int] = ()

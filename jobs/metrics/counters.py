@@ -23,6 +23,7 @@ from jobs.queue import Partition
 # time costs as much as making a message, and the messages of a batch were published close together.
 MAX_TIMED_MESSAGES = 16
 APPLIED, ERROR, UNKNOWN, REFUSED = "applied", "error", "unknown_type", "refused_connection"
+FULL_DISK = "full_disk"
 TASK_SUCCEEDED, TASK_RETRIED, TASK_DEAD_LETTERED = "task_succeeded", "task_retried", "task_dead_lettered"
 
 # Latencies are counted in buckets whose bounds grow by a fifth: they are small, and counts of several workers add up.
@@ -124,6 +125,10 @@ class WorkerCounters:
     def count_refused_connection(self, subscription: int, reason: str) -> None:
         with self._lock:
             self._counts.occurrences[REFUSED, subscription, reason[:300]] += 1
+
+    def count_full_disk(self, subscription: int, description: str) -> None:
+        with self._lock:
+            self._counts.occurrences[FULL_DISK, subscription, description[:300]] += 1
 
     def has_counts(self) -> bool:
         return bool(self._counts)

@@ -80,7 +80,7 @@ def _base_of(error: BaseException) -> type[Exception]:
         if isinstance(error, base):
             return base
     if full_disk.has_caused(error):
-        return errors.AwayError
+        return full_disk.FullDiskError
     if isinstance(error, CRASHES):
         return errors.ChildDiedError
     return errors.TransientError if classify(error) is FailureKind.TRANSIENT else Exception

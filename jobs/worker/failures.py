@@ -195,7 +195,16 @@ def _retry(held: HeldDeliveries, route: Route, message: Message, error: BaseExce
         if not settle.requeue(held, [message], delay=retry.delay, uses_attempt=retry.uses_attempt, failure=failure):
             raise LeaseLostError("another worker has the failed delivery by now")
     worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=False)
+    count_if_disk_is_full(held, message, error)
     handler_failed.send(None, error=error, event_id=message.event_id)
+
+
+def count_if_disk_is_full(held: HeldDeliveries, message: Message, error: BaseException) -> None:
+    """Counts a failure that a full disk has caused, which opens an alarm. Its dead letter would take a day."""
+    if full_disk.has_caused(error):
+        name = message.task if is_task(message.type) else message.type
+        reason = settle.clean_text(_masked_reason(message, error), 300).partition("\n")[0]
+        worker_counters.count_full_disk(held.partition.subscription, f"{name}: {reason}")
 
 
 def _failure_to_store(message: Message, error: BaseException, retry: Retry) -> dict[str, object] | None:

@@ -6,7 +6,7 @@ import math
 import time
 from contextlib import suppress
 
-from jobs.errors import BrokenTransactionError, PermanentError
+from jobs.errors import AwayError, BrokenTransactionError, PermanentError
 from jobs.hooks import database_disk_is_full
 from jobs.lib.database import connection_is_lost, database_is_unavailable, sqlstate
 from jobs.lib.database.errors import DISK_FULL
@@ -14,8 +14,14 @@ from jobs.lib.database.errors import DISK_FULL
 REMEMBERED_SECONDS = 30.0  # longer than the pause between two tries to reconnect
 
 
+class FullDiskError(AwayError):
+    """The base of an error's copy, if a full disk has caused the original in a child process."""
+
+
 def has_caused(error: BaseException) -> bool:
     """Returns whether Postgres has refused a write for lack of space, or has stopped while its disk is full."""
+    if isinstance(error, FullDiskError):
+        return True
     if isinstance(error, PermanentError):  # the handler has seen the cause, and wants no retry
         return False
     if isinstance(error, BrokenTransactionError) and error.__cause__:  # the handler has caught the error

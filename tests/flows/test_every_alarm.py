@@ -172,6 +172,14 @@ def a_handler_gets_no_connection(site, request):
     site.run_for(STEP)
 
 
+@opens("out-of-space")
+def a_handler_meets_a_full_disk(site, request):
+    site.stuck = "price-history"
+    site.publish_prices(1, wines=1)
+    worker_counters.count_full_disk(Subscription.objects.get(name=site.stuck).pk, "wine.price_changed: no space left")
+    site.run_for(STEP)
+
+
 @opens("type-unsubscribed")
 def nobody_receives_a_type(site, request):
     with transaction.atomic():

@@ -53,6 +53,10 @@ def _check_subscription(
         [(reason, _)] = Counter(subscription.refused_connections).most_common(1)
         summary = f"Messages are waiting for a connection, and lose no attempt. The error: {reason}"
         yield condition("connection-refused", subscription.name, summary)
+    if subscription.full_disk_errors and subscription.backlog:
+        [(error, _)] = Counter(subscription.full_disk_errors).most_common(1)
+        summary = f"Messages are failing because a disk is full. The error in {error}"
+        yield condition("out-of-space", subscription.name, summary)
 
 
 def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:

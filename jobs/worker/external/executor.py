@@ -278,6 +278,7 @@ class ExternalExecutor:
             error_class=type(error).__name__,
             reason=reason_of(error),
         )
+        failures.count_if_disk_is_full(effect.claim, effect.message, error)
         if not database_is_busy:  # while it is busy, no further effects should begin
             effect.has_slot = False
         effect.record_at = time.monotonic()
