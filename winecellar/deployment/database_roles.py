@@ -56,9 +56,7 @@ RULES = (
     ),
     # Purging locks rows, which requires the right to update some column.
     TableRule("processed_messages", "Only workers ack messages.", web=READ_ONLY, worker=LEDGER, read=READ_ONLY),
-    TableRule(
-        "jobs_(lock|process|breaker|rate)", "Only workers update their shared state.", web=READ_ONLY, read=READ_ONLY
-    ),
+    TableRule("jobs_(lock|process|rate)", "Only workers update their shared state.", web=READ_ONLY, read=READ_ONLY),
     TableRule("jobs_task_(result|unique_key)", "The results and tracebacks of tasks can contain private data."),
     TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
     TableRule(
