@@ -22,7 +22,7 @@ from alerts.views.person import is_confirmed, user_id
 from pricing.currencies.display_currency import shown_currency
 from pricing.following.pasted import stored
 from pricing.following.pasted.pins import Pin, Reading
-from pricing.following.pasted.services import is_read
+from pricing.following.pasted.services import has_reading_failed, is_read
 from pricing.following.sources.services import SourceRefusedError, host_of
 
 SLOW = timedelta(minutes=1)  # after this the user need not wait
@@ -72,12 +72,18 @@ def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
     source = page_request.source
     context: dict[str, Any] = {"host": host_of(source.address), "address": source.address}
     if problem := page_request.error or source.error:
-        form = PageForm(initial={"url": source.address, "target": page_request.target})
-        return render(request, "alerts/add.html", {"form": form, "error": problem})
+        return _ask_again(request, page_request, problem)
     if source.product and is_read(source, since=page_request.created_at):
         return _confirm(request, page_request, stored.load_reading(source.product), context)
+    if has_reading_failed(source):
+        return _ask_again(request, page_request, labels.PAGE_READING_FAILED)
     context["is_slow"] = page_request.created_at < timezone.now() - SLOW
     return render(request, "alerts/reading.html", context)
+
+
+def _ask_again(request: HttpRequest, page_request: PageRequest, problem: str) -> HttpResponse:
+    form = PageForm(initial={"url": page_request.source.address, "target": page_request.target})
+    return render(request, "alerts/add.html", {"form": form, "error": problem})
 
 
 def _confirm(

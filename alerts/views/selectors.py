@@ -22,11 +22,13 @@ from alerts.cover.reach import Reach, find_reach
 from alerts.cover.twins import Twins, find_twins
 from alerts.cover.wines import own_alerts_covering
 from alerts.eligibility import EmailRoute
+from alerts.events import ALERT_CREATED, CHECK_SEARCH
 from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.views import sparklines
 from alerts.views.sparklines import Sparkline
 from alerts.wording import format_percent
+from jobs.failed_work import Work, list_queued, select_dead_letters
 from pricing.currencies.display_currency import latest_converter
 from pricing.history.observations import load_observations
 from pricing.models import Wine
@@ -353,11 +355,17 @@ def _make_cards(
     shown = _choose_offers(alerts, shown_twins, found)
     sparks = _draw_sparklines(shown, found, since=since, until=now) if spark else {}
 
+    statuses = {
+        alert.pk: _find_status(alert, offer, confirmed=confirmed, now=now) for alert, (_, offer) in shown.items()
+    }
+    for alert_id in _find_failed_checks([pk for pk, status in statuses.items() if status == labels.CHECKING]):
+        statuses[alert_id] = labels.CHECK_FAILED
+
     return [
         AlertCard(
             alert=alert,
             wine=wine,
-            status=_find_status(alert, offer, confirmed=confirmed, now=now),
+            status=statuses[alert.pk],
             offer=offer,
             has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
             has_other_offers=_is_in_stock(alert, found),
@@ -368,6 +376,14 @@ def _make_cards(
         )
         for alert, (wine, offer) in shown.items()
     ]
+
+
+def _find_failed_checks(alert_ids: Sequence[int]) -> set[int]:
+    """Returns the pending alerts whose check is a dead letter, and was not queued again. No query without alerts."""
+    types = [ALERT_CREATED, CHECK_SEARCH]
+    dead_letters = select_dead_letters(Work(types)).filter(body__alert_id__in=alert_ids)
+    checks = set(dead_letters.values_list("key", "body__alert_id"))
+    return {alert_id for key, alert_id in checks if not list_queued(Work(types, key, {"alert_id": alert_id}))}
 
 
 def _choose_offers(alerts: Sequence[Alert], twins: Sequence[Twins], found: AlertOffers) -> dict[Alert, _ShownOffer]:

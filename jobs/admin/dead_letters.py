@@ -26,7 +26,9 @@ from jobs.conf import settings
 from jobs.dead_letters import dry_run, selectors, services, store
 from jobs.dead_letters.advice import advise
 from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.redrive import command as redrive_command
 from jobs.dead_letters.services import ACTIONS, Action, ActionRefusedError, ActionResult
+from jobs.failed_work import Work, select_dead_letters
 from jobs.hooks import load_dead_letter_hooks
 from jobs.lib import database
 from jobs.lib.time_format import span_in_words
@@ -397,6 +399,11 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
     return redirect("admin:jobs_deadletter_changelist")
 
 
+def _find_failed_command(run: Redrive) -> DeadLetter | None:
+    """Returns the dead letter that holds a redrive up. Once that is discarded, the queue continues the redrive."""
+    return select_dead_letters(Work.of_command(redrive_command(run.pk))).exclude(waits_from=None).first()
+
+
 @admin.register(Redrive)
 class RedriveAdmin(QueueAdmin):
     list_display = ("id", "kind", "state", "selection", "progress", "by_name", "created_at")
@@ -421,6 +428,7 @@ class RedriveAdmin(QueueAdmin):
             f"Redrive {run.pk}",
             run=run,
             by=self.by_name(run),
+            failed_command=None if run.ended_at else _find_failed_command(run),
             no_worker=not run.ended_at and not Process.is_worker_running(database.now()),
             stop_percentage=f"{run.stop_share:.0%}",
             outcomes=[(RedriveOutcome(name).label, f"{count:,}") for name, count in run.counts.items()],

@@ -62,12 +62,20 @@ class UploadForm(forms.ModelForm):  # type: ignore[type-arg]
 class CatalogueFileAdmin(ReadOnlyAdmin):
     form = UploadForm
     change_form_template = "admin/pricing/cataloguefile/change_form.html"
-    list_display = ("id", "merchant", "name", "status", "received_at", "seen", "changed", "refused", "absent", "error")
+    list_display = ("id", "merchant", "name", "state", "received_at", "seen", "changed", "refused", "absent", "error")
     list_filter = ("status", "merchant")
     list_select_related = ("merchant",)
     search_fields = ("=id", "name", "=sha256")
     actions = ("accept_size",)
-    detail_fields = ("merchant", "name", "status", "error", "as_of", "received_at", "finished_at", "bytes", "sha256")
+    detail_fields = ("merchant", "name", "state", "error", "as_of", "received_at", "finished_at", "bytes", "sha256")
+
+    @admin.display(description="status", ordering="status")
+    def state(self, file: CatalogueFile) -> str:
+        if files.find_import_failure(file):
+            return labels.IMPORT_FAILED
+        if file.status == CatalogueFile.Status.UPLOADED and not file.queued:
+            return labels.NOT_PUBLISHED
+        return file.get_status_display()
 
     @admin.display(description="rejected")
     def refused(self, file: CatalogueFile) -> int:
@@ -124,14 +132,18 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
         if file is not None:
             shown = report.as_json(file)
             rejected_rows, absent_names = report.list_remarks(file)
+            failure = files.find_import_failure(file)
+            is_waiting = file.is_importing and not failure
+            needs_worker = is_waiting and file.status == CatalogueFile.Status.UPLOADED
             context = context | {
                 "report": shown,
                 "rejected_rows": rejected_rows,
                 "absent_names": absent_names,
                 "sheets": sheet_summaries.summarize(file.sheets),
                 "counts": [(labels.ROW_COUNTS[name], shown[name]) for name in report.COUNTS],
-                "refresh_seconds": None if file.status in CatalogueFile.FINISHED else REFRESH_SECONDS,
-                "missing_worker": describe_missing_worker() if file.status == CatalogueFile.Status.UPLOADED else "",
+                "failure": failure,
+                "refresh_seconds": REFRESH_SECONDS if is_waiting else None,
+                "missing_worker": describe_missing_worker() if needs_worker else "",
                 "document": mask_secrets(row_source.read_excerpt(file, source_id=request.GET.get("listing", ""))),
             }
         return super().change_view(request, object_id, form_url, context)

@@ -16,7 +16,9 @@ import structlog
 from django.conf import settings
 from django.db import transaction
 from django.db.models import Q, QuerySet
+from django.db.models.functions import Now
 
+from jobs.failed_work import FailedWork, Work, find_failure
 from jobs.lib.database import execute, run
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -126,6 +128,15 @@ def import_command(file: CatalogueFile) -> NewMessage:
     """Returns the message that starts or continues the import of a file."""
     attributes = {"catalogue_file": str(file.pk)}
     return NewMessage(REFRESH_CATALOGUE, file.merchant_id, {"file_id": file.pk}, attributes=attributes)
+
+
+def find_import_failure(file: CatalogueFile) -> FailedWork | None:
+    """Returns why the import of a file will not go on, or None."""
+    if not file.is_importing:
+        return None
+    unfinished = CatalogueFile.objects.filter(pk=file.pk).exclude(status__in=CatalogueFile.FINISHED)
+    is_leased = Q(leased_until__gt=Now()) & ~Q(lease_token="")  # `manage.py import_catalogue` needs no message
+    return find_failure(Work.of_command(import_command(file)), waiting=unfinished.exclude(is_leased))
 
 
 def open_file(file: CatalogueFile) -> BinaryIO:

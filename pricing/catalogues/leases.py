@@ -21,7 +21,7 @@ from django.db.models.functions import Now
 
 from jobs.errors import LeaseLostError
 from pricing import labels
-from pricing.catalogues import staging
+from pricing.catalogues import files, staging
 from pricing.catalogues.problems import Problems
 from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
 
@@ -57,12 +57,15 @@ def claim(*, file_id: int, now: datetime) -> CatalogueFile | None:
 def _first_queued(file: CatalogueFile, now: datetime) -> int | None:
     """Returns the first file of the merchant that is queued before this one, if both wait for a worker.
 
-    After CATALOGUE_ORDER_TIMEOUT the order no longer counts, since the other's command may be a dead letter.
+    After CATALOGUE_ORDER_TIMEOUT the order no longer counts, since the other's command may wait long for a retry.
     """
     if not file.queued or file.status != Status.UPLOADED or now - file.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
         return None
     queued = CatalogueFile.objects.filter(merchant=file.merchant_id, status=Status.UPLOADED, queued=True)
-    return queued.filter(pk__lt=file.pk).order_by("pk").values_list("pk", flat=True).first()
+    for earlier in queued.filter(pk__lt=file.pk).order_by("pk"):
+        if not files.find_import_failure(earlier):
+            return earlier.pk
+    return None
 
 
 def refuse(file: CatalogueFile, reason: str, *, now: datetime) -> None:

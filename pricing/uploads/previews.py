@@ -15,7 +15,10 @@ from tempfile import SpooledTemporaryFile
 from typing import Any
 
 from django.conf import settings
+from django.db import transaction
+from django.utils import timezone
 
+from jobs.failed_work import FailedWork, Work, find_failure
 from jobs.tasks import task_options
 from jobs.tasks.api import task
 from pricing.catalogues import example_offers, files, row_source
@@ -113,18 +116,33 @@ def _hash(values: list[Any]) -> str:
 
 
 def read_soon(draft: CatalogueFile) -> None:
-    """Reads a short draft now, and leaves a long one to a worker."""
+    """Saves a draft's answers. Reads a short draft now, and leaves a long one to a worker.
+
+    A short one gets its task too, in case the request runs out of time or is interrupted.
+    """
+    is_short = draft.bytes <= BYTES_IN_REQUEST
+    run_after = timezone.now() + timedelta(seconds=SECONDS_IN_REQUEST) if is_short else None
+    with transaction.atomic():
+        if not CatalogueFile.objects.filter(pk=draft.pk, queued=False).update(preview=draft.preview):
+            return
+        read_draft.using(run_after=run_after).enqueue(draft.pk)
     deadline = time.monotonic() + SECONDS_IN_REQUEST
 
     def check_time(_: int) -> None:
         if time.monotonic() > deadline:
             raise _TooLongError
 
-    if draft.bytes <= BYTES_IN_REQUEST:
+    if is_short:
         with suppress(_TooLongError):
             _read(draft, check_time)
-            return
-    read_draft.enqueue(draft.pk)
+
+
+def find_reading_failure(draft: CatalogueFile) -> FailedWork | None:
+    """Returns why a draft without a result will not get one, or None."""
+    if load_result(draft):
+        return None
+    unread = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk).exclude(preview__has_key="result")
+    return find_failure(Work.of_task(read_draft, draft.pk), waiting=unread)
 
 
 @task

@@ -40,6 +40,7 @@ def upload(
     earlier = CatalogueFile.objects.filter(files.IS_DRAFT, merchant=merchant, pk__lt=draft.pk)
     if same := earlier.filter(sha256=draft.sha256, name=draft.name).first():  # it keeps its answers
         draft.delete()
+        read_again_if_failed(same)
         return same
     is_new |= earlier.filter(preview__adds_merchant=True).exists()
     _begin(draft, {}, {}, adds_merchant=is_new)
@@ -94,11 +95,16 @@ def read_again_if_outdated(draft: CatalogueFile) -> bool:
     return True
 
 
+def read_again_if_failed(draft: CatalogueFile) -> None:
+    assert draft.preview is not None
+    if previews.find_reading_failure(draft):
+        answer(draft, {}, draft.preview["asked"])
+
+
 def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool) -> None:
     saved = previews.read_answers(row_source.load_settings(draft.merchant))
     draft.preview = {"answers": dict(answers), "saved": saved, "asked": dict(asked), "adds_merchant": adds_merchant}
-    if CatalogueFile.objects.filter(pk=draft.pk, queued=False).update(preview=draft.preview):
-        previews.read_soon(draft)
+    previews.read_soon(draft)
 
 
 def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | None:

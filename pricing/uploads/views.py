@@ -64,6 +64,9 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
         services.discard(file)
         messages.success(request, labels.DISCARDED)
         return redirect("shops")
+    if request.POST.get("act") == "retry":
+        services.read_again_if_failed(file)
+        return redirect("list-preview", file.pk)
 
     is_sent = request.method == "POST" and request.POST.get("act") != "discard"
     if not (file.is_draft or is_sent) and (current := column_choices.find_current(file)) != file:
@@ -73,7 +76,8 @@ def preview_list(request: HttpRequest, pk: int) -> HttpResponse:
     result = previews.load_result(file)
     problem = services.find_problem(file)
     if result is None or problem:
-        context = {"file": file, "problem": problem, "missing_worker": describe_missing_worker()}
+        failure = previews.find_reading_failure(file)
+        context = {"file": file, "problem": problem, "failure": failure, "missing_worker": describe_missing_worker()}
         return render(request, "uploads/reading.html", context)
 
     data = request.POST if is_sent else None
@@ -134,7 +138,7 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
     context: dict[str, Any] = {
         "sender": sender,
         "may_upload": may_upload(request),
-        "is_importing": last is not None and last.status not in CatalogueFile.FINISHED,
+        "is_importing": last is not None and last.is_importing and not sender.failure,
         "progress": report.progress(last) if last else None,
         "offline_count": missing_rows.awaiting_answer().filter(merchant=merchant_id).count(),
     }

@@ -20,6 +20,24 @@ STATES = {
     PurchaseState.RESOLVED: "Resolved by our team",
 }
 # For the purchase's page.
+PAYMENT_STEP_FAILED = (
+    "We couldn’t complete the payment because of an error on our side. You can wait for our team, or cancel the order."
+)
+FAILED_STEP_DESCRIPTIONS = {
+    PurchaseState.CHARGING: PAYMENT_STEP_FAILED,
+    PurchaseState.ASKING: PAYMENT_STEP_FAILED,
+    PurchaseState.LAPSED: PAYMENT_STEP_FAILED,
+    PurchaseState.CALLING_OFF: (
+        "We couldn’t complete the cancellation because of an error on our side. Our team will take care of it. If your "
+        "card was charged, you get a full refund."
+    ),
+    PurchaseState.REFUNDING: (
+        "We couldn’t send your refund because of an error on our side. Our team will take care of it."
+    ),
+    PurchaseState.NOTIFYING: (
+        "Your order is paid, but we couldn’t send an email about it. Our team will take care of it."
+    ),
+}
 DESCRIPTIONS = {
     PurchaseState.CHARGING: "We are charging your card. This usually takes a few seconds.",
     PurchaseState.ASKING: (

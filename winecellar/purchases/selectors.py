@@ -11,18 +11,29 @@ from django.conf import settings
 from django.db.models import Exists, F, OuterRef, Q, QuerySet, Value
 from django.db.models.functions import Concat
 
+from jobs.failed_work import Work, list_queued, select_dead_letters
 from pricing.constants import PRICE_CURRENCY, TAX_EXCLUDED
 from pricing.countries import country_name
 from pricing.models import AnyOffer
 from pricing.terms import PLAIN
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, find_missing_parts, format_address, shipping_cost
+from winecellar.purchases.events import CALL_OFF_PURCHASE, CHARGE_PURCHASE, REFUND_PURCHASE, SEND_PURCHASE_EMAIL
 from winecellar.purchases.models import Card, Entry, Money, Purchase, Seller, StockItem
 from winecellar.purchases.state_machine import CHARGE, ENDED, RESERVES, SOLD, DisputeState, Event, PurchaseState
 
 PAGE_SIZE = 20
 # The states in which a buyer can cancel, besides a paid purchase that is not shipped.
 CANCELABLE = RESERVES | {PurchaseState.LAPSED, PurchaseState.CHARGE_UNCLEAR}
+# The commands that move a purchase on from a state.
+AWAITED_COMMANDS = {
+    PurchaseState.CHARGING: [CHARGE_PURCHASE],
+    PurchaseState.ASKING: [CHARGE_PURCHASE],
+    PurchaseState.LAPSED: [CHARGE_PURCHASE, CALL_OFF_PURCHASE],
+    PurchaseState.CALLING_OFF: [CALL_OFF_PURCHASE],
+    PurchaseState.REFUNDING: [REFUND_PURCHASE],
+    PurchaseState.NOTIFYING: [SEND_PURCHASE_EMAIL],
+}
 
 
 def available_stock(wine_id: str) -> dict[str, StockItem]:
@@ -155,6 +166,7 @@ class PurchaseStatus:
     purchase: Purchase
     entries: list[Entry]
     money: list[Money]
+    has_failed_step: bool = False
 
     @property
     def history(self) -> list[tuple[datetime, str]]:
@@ -191,6 +203,8 @@ class PurchaseStatus:
             return labels.BEING_CHECKED_DESCRIPTION
         if self.purchase.dispute == DisputeState.OPEN and self.state is PurchaseState.REFUNDING:
             return labels.REFUND_ON_HOLD_DESCRIPTION
+        if self.has_failed_step:
+            return labels.FAILED_STEP_DESCRIPTIONS[PurchaseState(self.purchase.state)]
         if self.state is PurchaseState.REFUND_UNCLEAR and self.refunded >= self.purchase.amount:
             return labels.REFUNDED_BY_TEAM_DESCRIPTIONS[PurchaseState.REFUNDED]
         if text := self._undoing_descriptions.get(self.state):
@@ -259,6 +273,8 @@ class PurchaseStatus:
     @property
     def changes_soon(self) -> bool:
         """Returns whether the state changes without the buyer or their bank, normally within seconds."""
+        if self.has_failed_step:
+            return False
         return self.is_in_progress and not self.bank_url and self.purchase.dispute != DisputeState.OPEN
 
     @property
@@ -269,7 +285,7 @@ class PurchaseStatus:
     @property
     def version(self) -> str:
         """Returns a text that changes whenever the order's page does."""
-        return f"{self.label} {len(self.history)} {len(self.money)} {self.can_cancel}"
+        return f"{self.label} {len(self.history)} {len(self.money)} {self.can_cancel} {self.has_failed_step}"
 
     @property
     def refunded(self) -> Decimal:
@@ -291,10 +307,18 @@ class PurchaseStatus:
 
 
 def get_purchase_status(*, user_id: int, pk: int) -> PurchaseStatus:
-    """Raises Purchase.DoesNotExist, also for another person's purchase. Three queries."""
+    """Raises Purchase.DoesNotExist, also for another person's purchase. Three queries, and more during a step."""
     purchase = Purchase.objects.select_related("item").get(pk=pk, buyer_id=user_id)
     money = purchase.money.filter(kind__in=Money.PAID_BY_BUYER + Money.PAID_TO_BUYER)
-    return PurchaseStatus(purchase, list(purchase.entries.all()), list(money))
+    return PurchaseStatus(purchase, list(purchase.entries.all()), list(money), _has_failed_step(purchase))
+
+
+def _has_failed_step(purchase: Purchase) -> bool:
+    commands = AWAITED_COMMANDS.get(PurchaseState(purchase.state))
+    if commands is None:
+        return False
+    work = Work(commands, key=f"purchase:{purchase.pk}")
+    return select_dead_letters(work).exists() and not list_queued(work)
 
 
 def find_purchase(*, user_id: int, reference: str) -> Purchase | None:

@@ -26,6 +26,7 @@ FILE_MEDIA_TYPES = (
     "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
 )
 LONGEST_FILE_NAME = 200
+IMPORT_FAILED = "The import stopped because of an error on our side. Please send the file again later."
 
 
 @feed_view("PUT", "POST")
@@ -58,7 +59,10 @@ def catalogue_report(request: HttpRequest, file_id: str) -> Answer:
     file = CatalogueFile.objects.filter(pk=int(file_id), merchant=merchant).first()
     if file is None:
         raise FeedError(404, "unknown_file", "There is no file with this ID, or its report has been deleted.")
-    return report.as_json(file)
+    answer = report.as_json(file)
+    if files.find_import_failure(file):  # senders ask until the status is `done` or `refused`
+        answer |= {"status": CatalogueFile.Status.REFUSED, "error": IMPORT_FAILED}
+    return answer
 
 
 def _file_name(request: HttpRequest) -> str:

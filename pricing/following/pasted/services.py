@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 
 from django.db import transaction
 
+from jobs.failed_work import Work, find_failure
 from jobs.outbox import publish
 from pricing import labels
 from pricing.following.pasted import hosts, prices, publishing, shop_lists, stored
@@ -53,6 +54,12 @@ def _create_page(address: str) -> PastedPage:
     locking = PastedPage.objects.select_for_update(no_key=True)
     page, _ = locking.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
     return page
+
+
+def has_reading_failed(source: PriceSource) -> bool:
+    """Returns whether no worker will read a page that a user waits for."""
+    unchanged = PriceSource.objects.filter(pk=source.pk, checked_at=source.checked_at)
+    return find_failure(Work.of_command(sources.check_command(source)), waiting=unchanged) is not None
 
 
 def is_read(source: PriceSource, *, since: datetime) -> bool:

@@ -10,12 +10,14 @@ from enum import StrEnum
 from django.conf import settings
 from django.db.models import Count, Exists, OuterRef, Q, QuerySet
 
+from jobs.failed_work import FailedWork, Work, find_failure
 from jobs.lib import database
 from jobs.lib.database import fetch_tuples
 from jobs.models import Process
 from pricing import labels
+from pricing.catalogues import files
 from pricing.following.shops.alerted import alerted_listings
-from pricing.following.sources.services import is_importing
+from pricing.following.sources.services import check_command, is_importing
 from pricing.models import AnyOffer, CatalogueFile, HeldPrice, PriceSource, SavedDownload, SitemapPage
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
@@ -45,6 +47,7 @@ class ShopStatus:
     wines: int
     held_prices: int
     has_alert: bool
+    failure: FailedWork | None  # of the check for its preview, or of its import
 
     @property
     def name(self) -> str:
@@ -57,6 +60,8 @@ class ShopStatus:
             return ShopState.STOPPED
         if source.paused_at:
             return ShopState.PAUSED
+        if self.failure:
+            return ShopState.FAILING if source.followed_at else ShopState.UNREADABLE
         if source.followed_at and source.resumes_at and not source.failures:
             return ShopState.WAITING
         if source.followed_at:
@@ -84,7 +89,9 @@ class ShopStatus:
 def for_status(sources: QuerySet[PriceSource]) -> QuerySet[PriceSource]:
     """Adds what `with_status` needs."""
     has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
-    return sources.select_related("merchant").defer("cached_pages").annotate(has_alert=has_alert)
+    has_unfinished_file = Exists(CatalogueFile.objects.filter(pk=OuterRef("file"), finished_at=None))
+    sources = sources.select_related("merchant").defer("cached_pages")
+    return sources.annotate(has_alert=has_alert, has_unfinished_file=has_unfinished_file)
 
 
 def shops() -> QuerySet[PriceSource]:
@@ -96,7 +103,7 @@ def shops() -> QuerySet[PriceSource]:
 
 
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
-    """Counts the wines and the held prices of rows of `for_status`: 2 queries."""
+    """Counts the wines and the held prices of rows of `for_status`: 2 queries, and more for unfinished work."""
     wines, held = count_offers([source.merchant_id for source in sources if source.merchant_id])
     return [
         ShopStatus(
@@ -104,9 +111,21 @@ def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
             wines=wines.get(source.merchant_id, 0),
             held_prices=held.get(source.merchant_id, 0),
             has_alert=getattr(source, "has_alert", False),
+            failure=_find_failure(source),
         )
         for source in sources
     ]
+
+
+def _find_failure(source: PriceSource) -> FailedWork | None:
+    if source.followed_at:
+        may_import = getattr(source, "has_unfinished_file", False)
+        return files.find_import_failure(source.file) if may_import and source.file else None
+    has_answer = source.error != labels.INTERNAL_ERROR and bool(source.kind or source.error)
+    if has_answer and not source.resumes_at:
+        return None
+    unchanged = PriceSource.objects.filter(pk=source.pk, checked_at=source.checked_at)
+    return find_failure(Work.of_command(check_command(source)), waiting=unchanged)
 
 
 def count_offers(merchant_ids: list[str]) -> tuple[dict[str | None, int], dict[str | None, int]]:
@@ -139,7 +158,7 @@ def are_wines_coming(source: PriceSource, now: datetime) -> bool:
     if source.file is None or not source.followed_at:
         return False
     if source.file.finished_at is None:
-        return is_importing(source, now)
+        return is_importing(source, now) and not files.find_import_failure(source.file)
     unindexed = AnyOffer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
     return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()
 

@@ -8,6 +8,7 @@ from itertools import chain
 
 from django.db.models import Exists, OuterRef, QuerySet, Subquery
 
+from jobs.failed_work import FailedWork
 from pricing.catalogues import files, missing_rows
 from pricing.following.sources.selectors import count_offers
 from pricing.models import CatalogueFile, Merchant, PriceSource
@@ -26,6 +27,7 @@ class Sender:
     imported: CatalogueFile | None
     draft: CatalogueFile | None
     may_send_parts: bool
+    failure: FailedWork | None  # of the last file's import
 
     @property
     def name(self) -> str:
@@ -49,7 +51,7 @@ def select_senders() -> QuerySet[Merchant]:
 
 
 def with_status(merchants: Sequence[Merchant]) -> list[Sender]:
-    """Adds the counts and the files of some merchants: 5 queries."""
+    """Adds the counts and the files of some merchants: 5 queries, and more for each unfinished import."""
     if not merchants:
         return []
     merchant_ids = [merchant.pk for merchant in merchants]
@@ -67,6 +69,7 @@ def with_status(merchants: Sequence[Merchant]) -> list[Sender]:
             imported=imported,
             draft=draft,
             may_send_parts=merchant.pk in in_doubt,
+            failure=files.find_import_failure(last) if last else None,
         )
         senders.append(sender)
     return senders

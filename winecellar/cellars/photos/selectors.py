@@ -23,6 +23,7 @@ from winecellar.cellars.photos.label_details import find_size
 from winecellar.cellars.photos.reading import LabelLine
 from winecellar.cellars.photos.services import RETENTION
 from winecellar.cellars.photos.stored_matches import read_row
+from winecellar.cellars.photos.tasks import list_queued_photos
 
 
 class PhotoMatch(NamedTuple):
@@ -49,9 +50,9 @@ def find_read_photo(photo_id: int, *, user_id: int, now: datetime) -> LabelPhoto
 
 
 def count_ahead(photo: LabelPhoto) -> int:
-    """Returns the number of photos that a worker reads before this one: 1 query."""
+    """Returns the number of photos that a worker reads before this one: 2 queries."""
     recent = LabelPhoto.objects.using(DEFAULT_DB_ALIAS).filter(created_at__gt=photo.created_at - RETENTION)
-    return recent.filter(state=LabelPhoto.State.WAITING, pk__lt=photo.pk).count()
+    return recent.filter(state=LabelPhoto.State.WAITING, pk__lt=photo.pk, pk__in=list_queued_photos()).count()
 
 
 def list_matches(photo: LabelPhoto, cellar: Cellar, *, vintage: int | None, now: datetime) -> list[PhotoMatch]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from datetime import timedelta
 from typing import Any
 
+from jobs.failed_work import Work, find_failure, list_queued
 from jobs.tasks import task_options
 from jobs.tasks.api import task
 from security.capped_process import WAIT_FACTOR
@@ -35,6 +36,16 @@ def read_label(photo_id: int) -> None:
         waiting.update(state=LabelPhoto.State.UNUSABLE, file=None, error=str(error))
     else:
         waiting.update(state=LabelPhoto.State.READ, file=None, **_describe(reading, photo.user_id))
+
+
+def list_queued_photos() -> list[int]:
+    """Returns the IDs of the photos that a worker is reading or will read."""
+    return [call["args"][0] for call in list_queued(Work.of_task(read_label))]
+
+
+def has_reading_failed(photo: LabelPhoto) -> bool:
+    waiting = LabelPhoto.objects.filter(pk=photo.pk, state=LabelPhoto.State.WAITING)
+    return find_failure(Work.of_task(read_label, photo.pk), waiting=waiting) is not None
 
 
 def _read(file: bytes) -> PhotoReading:
