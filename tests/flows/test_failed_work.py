@@ -290,6 +290,7 @@ def test_a_purchase_whose_charge_failed_says_so(provider):
     dead_letter = fail("purchase-payment", ANY_HANDLER)
     assert "complete the payment because of an error on our side" in buyers_page(purchase)
     assert "We are charging your card" not in buyers_page(purchase)
+    assert "Payment in progress" not in buyers_page(purchase)
     start_redrive(dead_letter)
     assert "We are charging your card" in buyers_page(purchase)
     run_pending(REDRIVES, "purchase-payment")

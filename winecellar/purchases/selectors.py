@@ -183,6 +183,8 @@ class PurchaseStatus:
 
     @property
     def label(self) -> str:
+        if self.has_failed_step and not self.is_bought and not self.purchase.dispute:
+            return labels.ON_HOLD
         return labels.CONFIRM_WITH_BANK if self.bank_url else status_label(self.purchase)
 
     @property
@@ -315,7 +317,7 @@ def get_purchase_status(*, user_id: int, pk: int) -> PurchaseStatus:
 
 def _has_failed_step(purchase: Purchase) -> bool:
     commands = AWAITED_COMMANDS.get(PurchaseState(purchase.state))
-    if commands is None:
+    if commands is None or (purchase.bank_url and purchase.state in RESERVES):  # then the buyer is next
         return False
     work = Work(commands, key=f"purchase:{purchase.pk}")
     return select_dead_letters(work).exists() and not list_queued(work)
