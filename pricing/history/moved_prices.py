@@ -128,7 +128,7 @@ def lock() -> None:
 
 
 def _move_rows(wine_ids: Sequence[str]) -> None:
-    # The function runs with the owner's rights, since no process may update the history.
+    # The function runs with the owner's rights, since the web server may not update the history.
     fetch_tuples("SELECT pricing_move_history(%s)", [list(wine_ids)])
 
 

@@ -59,13 +59,6 @@ RULES = (
     TableRule("jobs_(lock|process|rate)", "Only workers update their shared state.", web=READ_ONLY, read=READ_ONLY),
     TableRule("jobs_task_(result|unique_key)", "The results and tracebacks of tasks can contain private data."),
     TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
-    TableRule(
-        "pricing_movedprice",
-        "Corrections give prices to another wine. Which wine they were sent for cannot be changed.",
-        web="SELECT, INSERT, UPDATE (wine_id)",
-        worker="SELECT, INSERT, UPDATE (wine_id)",
-        read=READ_ONLY,
-    ),
     TableRule("pricing_(correction|wrongwinereport|followedbottle)", "These name users, or their alerts and bottles."),
     TableRule(
         "pricing_(pricehistory|removedprice|availability|dailyprice|reduction|winedocument|searchword)",

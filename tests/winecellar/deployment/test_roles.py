@@ -238,8 +238,6 @@ PEOPLE = (Role.WEB, Role.WORKER, Role.ADMIN, Role.READ)
         (Role.WEB, "SELECT jobs_drop_months(now())"),
         (Role.WEB, "CREATE TEMPORARY TABLE mine (x int)"),
         (Role.WEB, "UPDATE pricing_pricehistory SET wine_id = 'wn_1'"),
-        (Role.WEB, "UPDATE pricing_movedprice SET logged_wine_id = 'wn_1'"),
-        (Role.WEB, "DELETE FROM pricing_movedprice"),
         (Role.READ, "SELECT FROM pricing_wrongwinereport"),
         (Role.WEB, "DELETE FROM pricing_pricehistory"),
         (Role.WORKER, "SELECT data FROM mfa_authenticator"),
