@@ -24,7 +24,7 @@ from urllib.parse import urlsplit
 import psycopg
 from django.conf import settings
 from django.core.handlers.base import BaseHandler
-from django.db import DatabaseError, connection
+from django.db import DatabaseError, connection, connections
 from django.db.backends.signals import connection_created
 from django.test.client import closing_iterator_wrapper
 from psycopg.conninfo import conninfo_to_dict
@@ -158,7 +158,8 @@ def _watch_statements(connection: Any, **_: Any) -> None:
 
 def _run_with_rights(run: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
     database = context["connection"]
-    if database.settings_dict["NAME"] not in _databases_with_roles:
+    is_copy = database is not connections[database.alias]  # a backup signs in with a role of its own
+    if is_copy or database.settings_dict["NAME"] not in _databases_with_roles:
         return run(sql, params, many, context)
     chosen = getattr(_chosen, "role", None)
     role = chosen or _find_callers_role()

@@ -165,7 +165,7 @@ def test_a_failure_of_the_job_names_the_remedy(settings: Any, tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_a_limited_role_is_told_which_setting_it_needs(settings: Any) -> None:
+def test_a_limited_role_is_told_which_setting_it_needs(db: None, settings: Any) -> None:
     with acting_as(Role.WORKER), pytest.raises(BackupError, match=r"_worker cannot read all.*BACKUP_DATABASE_URL"):
         saving.plan_dump(connection)
     with acting_as(Role.OWNER):
