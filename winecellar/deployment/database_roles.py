@@ -61,16 +61,9 @@ RULES = (
     TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
     TableRule("pricing_(correction|wrongwinereport|followedbottle)", "These name users, or their alerts and bottles."),
     TableRule(
-        "pricing_(pricehistory|removedprice|availability|dailyprice|reduction|winedocument|searchword)",
-        "Only workers update the price history and the other projections.",
+        "pricing_(pricehistory|removedprice|availability)",
+        "Only workers write the price history.",
         web=READ_ONLY,
-        read=READ_ONLY,
-    ),
-    TableRule("pricing_(picture|fetchhost)", "Only workers fetch pictures.", web=READ_ONLY, read=READ_ONLY),
-    TableRule(
-        "pricing_winepicture",
-        "Only workers fetch pictures. The web server moves or deletes these rows when it corrects or deletes a wine.",
-        web="SELECT, DELETE, UPDATE (wine_id)",
         read=READ_ONLY,
     ),
     TableRule(
