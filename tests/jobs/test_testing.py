@@ -142,6 +142,7 @@ def test_a_slow_handler_changes_no_order(handled, declare, send, settings) -> No
     assert handled == [*(("loose", number) for number in range(1, 7)), ("strict", 7), ("second", 7)]
 
 
+@pytest.mark.all_rights("its handler writes a group, in place of a project's model")
 def test_an_outside_effect_sees_the_data_of_the_test_and_keeps_what_it_wrote_before_it_failed(either, send) -> None:
     def rename(task):
         Group.objects.filter(name="before").update(name="after")
@@ -156,6 +157,7 @@ def test_an_outside_effect_sees_the_data_of_the_test_and_keeps_what_it_wrote_bef
 
 
 @pytest.mark.parametrize("kind", ["do_loosely", "do_outside"])
+@pytest.mark.all_rights("its handler writes a group, in place of a project's model")
 def test_it_raises_the_error_of_a_handler_and_the_test_goes_on(either, send, kind) -> None:
     Group.objects.create(name="taken")
     for hooks in (routes.before_effect, routes.perform_with):
@@ -216,6 +218,7 @@ def test_an_unknown_name_is_refused_with_the_known_ones(queue_db) -> None:
         run_job("purge")
 
 
+@pytest.mark.all_rights("its handler writes a group, in place of a project's model")
 def test_a_scheduled_job_gets_its_slot_and_raises_its_error(either, monkeypatch) -> None:
     def handler(run):
         with run.fenced():

@@ -64,6 +64,7 @@ def query_second(role: str, settings: Any) -> Callable[..., None]:
     return query
 
 
+@pytest.mark.all_rights("the refusal raises a role's limit of connections")
 def test_a_side_effect_waits_inside_its_call_and_fewer_run_at_once_afterwards(
     refusing_once: str, declare: Any, send: Publish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -142,6 +143,7 @@ def test_a_record_that_a_second_database_refuses_uses_up_its_tries_and_repeats_n
     assert (len(performed), len(recorded)) == (1, 5)
 
 
+@pytest.mark.all_rights("the refusal raises a role's limit of connections")
 def test_a_scheduled_job_waits_inside_its_call(refusing_once: str, schedule: Any) -> None:
     job = replace(next(iter(schedule.values())), handler=lambda: query_as.call(refusing_once))
     slot = cron.latest_slot(job.cron, database.now(), job.zone_name)

@@ -26,6 +26,8 @@ from jobs.worker.process.draining import drain
 from jobs.worker.process.groups import groups
 from tests.helpers.jobs import routes
 from tests.helpers.jobs.queue import effects, rows
+from tests.helpers.rights import acting_as
+from winecellar.deployment.database_roles import Role
 
 
 def subscription(name: str = "strict") -> Subscription:
@@ -350,7 +352,7 @@ def test_retention_removes_what_is_past_its_time_and_nothing_else(
 
 @pytest.mark.slow
 def test_months_of_the_log_are_made_ahead_and_dropped_after_their_time(queue_db: None) -> None:
-    with connection.cursor() as cursor:
+    with acting_as(Role.OWNER), connection.cursor() as cursor:
         cursor.execute(
             "CREATE TABLE jobs_message_2020_01 PARTITION OF jobs_message"
             " FOR VALUES FROM ('2020-01-01T00:00Z') TO ('2020-02-01T00:00Z')"

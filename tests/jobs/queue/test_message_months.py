@@ -15,6 +15,8 @@ from jobs.queue import months
 from jobs.worker.process.draining import drain
 from tests.helpers.jobs.queue import effects, rows
 from tests.helpers.processes.running import database_url
+from tests.helpers.rights import acting_as
+from winecellar.deployment.database_roles import Role
 
 
 def table(month: datetime) -> str:
@@ -94,7 +96,8 @@ def test_a_month_that_is_read_is_dropped_once_it_is_free(
     old = timezone.now() - timedelta(days=900)
     reader.rollback()
     first = old.replace(day=1, hour=0, minute=0, second=0, microsecond=0)
-    execute(f"CREATE TABLE {table(old)} PARTITION OF jobs_message FOR VALUES FROM ('{first}') TO ('{old}')")
+    with acting_as(Role.OWNER):
+        execute(f"CREATE TABLE {table(old)} PARTITION OF jobs_message FOR VALUES FROM ('{first}') TO ('{old}')")
     reader.execute("SELECT count(*) FROM jobs_message")
     with pytest.raises(OperationalError, match="lock timeout"):
         months.drop_message_partitions(timezone.now())

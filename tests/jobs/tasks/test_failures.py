@@ -152,6 +152,7 @@ def test_a_task_runs_even_if_its_result_was_purged(writer: Any) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("max_age", "sessions"), [(None, 2), (0, 4)])
+@pytest.mark.all_rights("a receiver ends the task's session")
 def test_threads_keep_connections_as_django_is_set_and_replace_a_broken_one(
     max_age: int | None, sessions: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

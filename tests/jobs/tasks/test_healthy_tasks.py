@@ -73,6 +73,7 @@ def test_a_task_that_no_code_has_becomes_a_dead_letter_after_a_day(monkeypatch: 
 
 
 @pytest.mark.slow
+@pytest.mark.all_rights("its task signs in with a role of its own")
 def test_a_task_that_gets_no_connection_waits_for_one(
     role: str, alarms: Alarms, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -328,6 +328,7 @@ def test_a_second_database_is_reconnected_between_batches(send, second_database)
 
 
 @pytest.mark.slow
+@pytest.mark.all_rights("its handler ends a session")
 def test_losing_a_second_database_in_a_handler_is_an_ordinary_failure(send, second_database):
     def lose():
         with connections["second"].cursor() as cursor:
@@ -341,6 +342,7 @@ def test_losing_a_second_database_in_a_handler_is_an_ordinary_failure(send, seco
 
 
 @pytest.mark.slow
+@pytest.mark.all_rights("its handler ends a session")
 def test_an_effect_that_uses_the_orm_gets_a_working_connection_each_time(send, declare):
     sessions = []
     declare("outside", at_once=1, perform=lambda task: sessions.append(session_of("default")) or task)
