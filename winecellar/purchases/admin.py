@@ -41,7 +41,14 @@ from winecellar.purchases.models import (
     Seller,
     StockItem,
 )
-from winecellar.purchases.selectors import PurchaseStatus, get_item, is_selling, select_owed_refunds, status_label
+from winecellar.purchases.selectors import (
+    PurchaseStatus,
+    get_item,
+    is_selling,
+    select_orders_in_doubt,
+    select_owed_refunds,
+    status_label,
+)
 from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError
 
 RUNBOOK = "docs/runbooks/purchases.md"
@@ -112,7 +119,8 @@ class PurchaseStateFilter(admin.SimpleListFilter):
             case "person":
                 is_unclear = Q(state__in=[state.value for state in NEEDS_OPERATOR])
                 owed = list(select_owed_refunds().values_list("purchase", flat=True))
-                return queryset.filter(is_unclear | Q(pk__in=owed)).order_by("changed_at")
+                in_doubt = list(select_orders_in_doubt(timezone.now()).values_list("pk", flat=True))
+                return queryset.filter(is_unclear | Q(pk__in=owed + in_doubt)).order_by("changed_at")
             case "open":
                 return queryset.exclude(HAS_ENDED).order_by("changed_at")
             case "unshipped":
@@ -130,7 +138,7 @@ class ReasonForm(forms.Form):
 
 class CancelSaleForm(ReasonForm):
     is_undeliverable = forms.BooleanField(
-        label="The merchant can’t deliver, so these bottles don’t go back on sale", required=False
+        label="The merchant can’t deliver, so stop selling this wine until its next count", required=False
     )
 
 

@@ -3,6 +3,9 @@
 This is a purchase's last step, since it cannot be undone. An email is skipped if it no longer applies, for example
 because the sale was cancelled. Each attempt sends the same bytes and Message-ID. The purchase is completed when each of
 its emails was sent or permanently rejected.
+
+A merchant must not get an order after its cancellation. So the cancellation is skipped while the order's email is
+queued, and is queued again once that is settled.
 """
 
 from __future__ import annotations
@@ -31,7 +34,7 @@ from security.signed_links import LinkSigner
 from winecellar.purchases import labels
 from winecellar.purchases.models import Entry, Money, Purchase, PurchaseMail, order_url
 from winecellar.purchases.state_machine import CHARGE, RESERVES, SOLD, DisputeState, Event, PurchaseState
-from winecellar.purchases.transitions import StepResult, apply, lock_statement, pause_seller, read_rows
+from winecellar.purchases.transitions import StepResult, apply, lock_statement, pause_seller, queue_new_email, read_rows
 from winecellar.templatetags.cellar import bottle_count, in_money
 
 Kind = PurchaseMail.Kind
@@ -109,6 +112,7 @@ class PurchaseEmail:
     is_shipped: bool = False
     is_cancellation_requested: bool = False
     is_undeliverable: bool = False
+    is_order_queued: bool = False  # the email that gives the merchant the order
 
     @property
     def refund(self) -> Decimal:
@@ -126,6 +130,8 @@ class PurchaseEmail:
         if kind in (Kind.CREDITED, Kind.UNREFUNDED) and self.refund <= 0:
             return False
         if kind is Kind.REQUESTED and self.is_shipped:
+            return False
+        if kind is Kind.CANCELED and self.is_order_queued:
             return False
         if kind is Kind.RESUMED and self.is_cancellation_requested:
             return False
@@ -158,12 +164,14 @@ def _load_queued(ids: Sequence[int]) -> dict[int, PurchaseEmail]:
     has_failed = Exists(failed.filter(provider_id=OuterRef("provider_id")))
     refunds = money.filter(~has_failed, kind=Money.Kind.REFUND)
     queued = PurchaseMail.objects.filter(pk__in=ids, state=PurchaseMail.State.QUEUED)
+    orders = PurchaseMail.objects.filter(purchase=OuterRef("purchase"), kind=Kind.SOLD)
     mails = with_owner(queued, "purchase__buyer").annotate(
         orders_to=F("purchase__item__merchant__seller__orders_to"),
         refunded=Subquery(refunds.values("purchase").annotate(total=Sum("amount")).values("total")),
         last_refund=_sum_latest(refunds),
         last_failed_refund=_sum_latest(failed),
         is_undeliverable=Exists(Entry.objects.filter(purchase=OuterRef("purchase"), kind=Entry.Kind.UNDELIVERABLE)),
+        is_order_queued=Exists(orders.filter(state=PurchaseMail.State.QUEUED)),
     )
     return {mail.pk: _describe(mail) for mail in mails}
 
@@ -203,6 +211,7 @@ def _describe(mail: Any) -> PurchaseEmail:
         is_transferred=bool(purchase.seller_account),
         is_cancellation_requested=purchase.doubt == Purchase.Doubt.REQUESTED,
         is_undeliverable=mail.is_undeliverable,
+        is_order_queued=mail.is_order_queued,
         refunded=mail.refunded or Decimal(0),
         last_refund=mail.last_refund or Decimal(0),
         last_failed_refund=mail.last_failed_refund or Decimal(0),
@@ -223,13 +232,15 @@ def record(results: Sequence[tuple[Message, str | None]]) -> None:
         saved = run(SAVE_STATES, [now, ids, list(states.values())])
         unfinished = run(READ_UNFINISHED, [ids])
     unfinished_ids = {pk for (pk,) in unfinished.fetchall()}
-    refused = {
-        pk for pk, kind, state in saved.fetchall() if kind in TO_MERCHANT and state == PurchaseMail.State.REFUSED
-    }
+    settled = saved.fetchall()
+    refused = {pk for pk, kind, state in settled if kind in TO_MERCHANT and state == PurchaseMail.State.REFUSED}
+    with_settled_order = {pk for pk, kind, _ in settled if kind == Kind.SOLD}
     rows = read_rows(Purchase, locked)
     purchases = [row for row in rows if row.state == PurchaseState.NOTIFYING and row.pk not in unfinished_ids]
     apply([StepResult(row.pk, Event.NOTIFIED) for row in purchases], now=now, rows=purchases)
     for row in rows:
+        if row.pk in with_settled_order and row.state in AFTER_SALE and row.mails.filter(kind=Kind.CANCELED).exists():
+            queue_new_email(row.pk, Kind.CANCELED, now=now)
         if row.pk in refused:
             pause_seller(row, labels.ORDER_EMAIL_REFUSED.format(reference=row.reference))
 

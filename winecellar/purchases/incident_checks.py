@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from urllib.parse import urlencode
 
 from django.conf import settings
-from django.db.models import Count, Exists, Min, OuterRef, Q, QuerySet
+from django.db.models import Count, Min, QuerySet
 from django.urls import reverse
 
 from jobs.incidents.alarms import PAGE, SCHEDULER, WARN, WORKER, Alarm, Condition, HealthCheck, Severity
@@ -21,13 +21,12 @@ from winecellar.purchases.models import (
     ORDER_UNSENT,
     UNSETTLED,
     Dispute,
-    Entry,
     LostPayment,
     Purchase,
     Seller,
 )
 from winecellar.purchases.payments.handler import BREAKER
-from winecellar.purchases.selectors import select_owed_refunds
+from winecellar.purchases.selectors import select_orders_in_doubt, select_owed_refunds
 from winecellar.purchases.state_machine import NEEDS_OPERATOR, DisputeState, PurchaseState
 
 ALARMS = {
@@ -61,7 +60,6 @@ ALARMS = {
 DEPENDS_ON = frozenset({WORKER, SCHEDULER, BREAKER})
 LOST_PAYMENTS = "lost payments"  # the subject of their alarm
 CHECK_WITHIN = timedelta(minutes=15)  # a held order's payment is normally looked up in seconds
-ANSWER_WITHIN = timedelta(days=2)  # for a merchant to say whether a cancelled order was shipped
 LISTED = 20  # references in an alarm
 DISPUTES_TO_ANSWER = ("needs_response", "warning_needs_response")  # Stripe's statuses
 
@@ -107,13 +105,8 @@ def _find_merchant_conditions(now: datetime) -> Iterator[Condition]:
     late = waiting.filter(created_at__lt=now - settings.PURCHASE_SHIP_WITHIN)
     unsettled = Purchase.objects.filter(UNSETTLED, unsettled_since__lt=now - settings.PURCHASE_SETTLE_WITHIN)
     unchecked = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since__lt=now - CHECK_WITHIN)
-    in_doubt = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since=None).exclude(doubt="")
-    new_requests = Entry.objects.filter(
-        purchase=OuterRef("pk"), kind=Entry.Kind.CANCELLATION_REQUESTED, at__gt=now - ANSWER_WITHIN
-    )
-    can_wait = Q(doubt=Purchase.Doubt.REQUESTED) & (Exists(new_requests) | Q(dispute=DisputeState.OPEN.value))
     yield from _by_merchant("order-unchecked", unchecked, now, depends_on=DEPENDS_ON)
-    yield from _by_merchant("order-in-doubt", in_doubt.exclude(can_wait), now)
+    yield from _by_merchant("order-in-doubt", select_orders_in_doubt(now), now)
     yield from _by_merchant("order-unsent", waiting.filter(ORDER_UNSENT), now)
     yield from _by_merchant("order-unshipped", late, now)
     yield from _by_merchant("transfer-unsettled", unsettled, now, depends_on=DEPENDS_ON)

@@ -50,7 +50,7 @@ DESCRIPTIONS = {
     PurchaseState.CALLING_OFF: "This purchase is being cancelled. If your card was charged, you get a full refund.",
     PurchaseState.NOTIFYING: "Your order is paid. We are emailing you and the shop.",
     PurchaseState.REFUNDING: (
-        "Your card was charged, but the bottles were no longer available. We are refunding the full amount."
+        "Your card was charged, but your order didn’t go through. We are refunding the full amount."
     ),
     PurchaseState.CHARGE_UNCLEAR: (
         "We don’t know yet whether your card was charged. Our team is checking with the payment provider. If it was, "
@@ -104,10 +104,9 @@ REFUNDED_BY_TEAM_DESCRIPTIONS = {
 }
 RESERVED = "The bottles were reserved"
 ORDER_CANCELED = "Order cancelled. If your card was charged, you get a full refund."
-CANCELLATION_REQUESTED = "We have asked the shop to cancel your order."
 ARRIVAL_UNDONE = "The order is open again."
 ARRIVAL_UNDONE_WITH_BOTTLES = "The order is open again, and we removed its bottles from your cellar."
-ARRIVAL_UNDONE_BOTTLES_KEPT = "The order is open again. Its bottles stay in your cellar, because they have a history."
+ARRIVAL_NOT_UNDONE = "You can’t undo this arrival, because you have changed its bottles in your cellar."
 TOO_LATE_TO_CANCEL = "This order can’t be cancelled now."
 CONFIRM_WITH_BANK = "Waiting for your confirmation"
 CONFIRM_WITH_BANK_DESCRIPTION = (
@@ -153,8 +152,25 @@ CARD_EXPIRED = "Your card has expired."
 NOT_CONFIRMED = "Your bank did not confirm the payment."
 UNKNOWN_CARD = "This card is no longer on file. Please add it again."
 SHOP_UNPAYABLE = "The shop can’t accept payments at the moment."
+NOT_IN_TIME = "The payment wasn’t confirmed before your reservation ended."
+GONE_MEANWHILE = "The bottles were no longer available."
+# Why an order has failed, by the states before and after.
+FAILURE_REASONS = {
+    (PurchaseState.CHARGING, PurchaseState.RELEASED): "The payment was cancelled.",
+    (PurchaseState.ASKING, PurchaseState.RELEASED): "The payment was cancelled.",
+    (PurchaseState.LAPSED, PurchaseState.RELEASED): NOT_IN_TIME,
+    (PurchaseState.CHARGE_UNCLEAR, PurchaseState.RELEASED): NOT_IN_TIME,
+    (PurchaseState.CHARGE_UNCLEAR, PurchaseState.REFUNDING): NOT_IN_TIME,
+    (PurchaseState.CHARGING, PurchaseState.REFUNDING): GONE_MEANWHILE,
+    (PurchaseState.ASKING, PurchaseState.REFUNDING): GONE_MEANWHILE,
+    (PurchaseState.LAPSED, PurchaseState.REFUNDING): GONE_MEANWHILE,
+}
 # After changing the address or the card.
 ADDRESS_SAVED = "Delivery address saved."
+OPEN_ORDERS_KEEP_ADDRESS = (
+    "Orders that you have already placed keep their address. To have one sent elsewhere, cancel it before it is "
+    "shipped, and order again."
+)
 PAYMENT_UNAVAILABLE = "The payment provider is unavailable. Nothing was changed. Please try again in a minute."
 CARD_ADDED = "Card added: {card}."
 NO_CARD_ADDED = "No card was added."

@@ -238,6 +238,7 @@ class Purchase(models.Model):
     shipped_at = models.DateTimeField(null=True, help_text="When the merchant confirmed that the bottles were sent.")
     tracking = models.CharField("tracking number", max_length=100, blank=True, default="", db_default="")
     arrived_at = models.DateTimeField(null=True, help_text="When the buyer confirmed that the bottles arrived.")
+    # Only in stored purchases. It takes effect once their emails are sent.
     canceled_at = models.DateTimeField(
         null=True, help_text="When it was cancelled, if the emails about the sale were still being sent."
     )

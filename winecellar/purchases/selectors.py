@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from decimal import Decimal
 
 from django.conf import settings
@@ -19,10 +19,11 @@ from pricing.terms import PLAIN
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, find_missing_parts, format_address, shipping_cost
 from winecellar.purchases.events import CALL_OFF_PURCHASE, CHARGE_PURCHASE, REFUND_PURCHASE, SEND_PURCHASE_EMAIL
-from winecellar.purchases.models import Card, Entry, Money, Purchase, Seller, StockItem
+from winecellar.purchases.models import AWAITS_SHIPPING, Card, Entry, Money, Purchase, Seller, StockItem
 from winecellar.purchases.state_machine import CHARGE, ENDED, RESERVES, SOLD, DisputeState, Event, PurchaseState
 
 PAGE_SIZE = 20
+ANSWER_WITHIN = timedelta(days=2)  # for a merchant to say whether a cancelled order was shipped
 # The states in which a buyer can cancel, besides a paid purchase that is not shipped.
 CANCELABLE = RESERVES | {PurchaseState.LAPSED, PurchaseState.CHARGE_UNCLEAR}
 # The commands that move a purchase on from a state.
@@ -137,10 +138,25 @@ def get_checkout(pk: int, *, quantity: str, address: Mapping[str, str]) -> Check
     )
 
 
-def find_open_order(*, user_id: int, item_id: int) -> Purchase | None:
-    """Returns a person's latest order of this item's wine, from any shop, that can still arrive. One query."""
+def select_open_orders(user_id: int) -> QuerySet[Purchase]:
+    """Returns a person's orders that can still arrive."""
     is_open = Q(state__in=[state.value for state in CANCELABLE | SOLD], canceled_at=None, arrived_at=None)
-    return Purchase.objects.filter(is_open, buyer_id=user_id, item__wine__stock=item_id).order_by("-pk").first()
+    return Purchase.objects.filter(is_open, buyer_id=user_id)
+
+
+def find_open_order(*, user_id: int, item_id: int) -> Purchase | None:
+    """Returns a person's latest open order of this item's wine, from any shop. One query."""
+    return select_open_orders(user_id).filter(item__wine__stock=item_id).order_by("-pk").first()
+
+
+def select_orders_in_doubt(now: datetime) -> QuerySet[Purchase]:
+    """Returns the orders of which an operator has to find out whether they were shipped."""
+    in_doubt = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since=None).exclude(doubt="")
+    new_requests = Entry.objects.filter(
+        purchase=OuterRef("pk"), kind=Entry.Kind.CANCELLATION_REQUESTED, at__gt=now - ANSWER_WITHIN
+    )
+    can_wait = Q(doubt=Purchase.Doubt.REQUESTED) & (Exists(new_requests) | Q(dispute=DisputeState.OPEN.value))
+    return in_doubt.exclude(can_wait)
 
 
 def get_card(user_id: int) -> Card | None:
@@ -185,7 +201,7 @@ class PurchaseStatus:
     def label(self) -> str:
         if self.has_failed_step and not self.is_bought and not self.purchase.dispute:
             return labels.ON_HOLD
-        return labels.CONFIRM_WITH_BANK if self.bank_url else status_label(self.purchase)
+        return status_label(self.purchase)
 
     @property
     def chip_class(self) -> str:
@@ -214,6 +230,14 @@ class PurchaseStatus:
         if self.state is PurchaseState.COMPLETED:
             return self._delivery_description
         return labels.DESCRIPTIONS[self.state]
+
+    @property
+    def answer_by(self) -> datetime | None:
+        """Returns until when the merchant has to answer the buyer's cancellation; None if nobody waits for that."""
+        requests = [entry for entry in self.entries if entry.kind == Entry.Kind.CANCELLATION_REQUESTED]
+        if not requests or not self.purchase.awaits_cancellation or self.purchase.dispute:
+            return None
+        return requests[-1].at + ANSWER_WITHIN
 
     @property
     def _delivery_description(self) -> str:
@@ -340,6 +364,8 @@ def status_label(purchase: Purchase) -> str:
     """Returns the state of a purchase for its buyer, from the payment to the delivery."""
     if purchase.dispute == DisputeState.LOST:
         return labels.CHARGED_BACK
+    if purchase.bank_url and purchase.state in RESERVES:
+        return labels.CONFIRM_WITH_BANK
     if _is_held(purchase):
         return labels.ON_HOLD
     if purchase.is_bought and (purchase.arrived_at or purchase.shipped_at):

@@ -52,6 +52,7 @@ from winecellar.purchases.models import (
 from winecellar.purchases.payments.minor_units import AmountError, check_total
 from winecellar.purchases.selectors import find_open_order, select_owed_refunds
 from winecellar.purchases.state_machine import ENDED, RESERVES, UNDONE, Event, PurchaseRefusedError, PurchaseState
+from winecellar.purchases.stock import sell_out
 from winecellar.purchases.transitions import (
     StepResult,
     apply,
@@ -128,6 +129,10 @@ CROSS JOIN (
         count(*) FILTER (WHERE created_at > %(since)s) AS today,
         count(*) FILTER (
             WHERE changed_at > %(since)s AND (state = ANY(%(undone)s) OR canceled_at IS NOT NULL OR doubt = 'requested')
+                AND reason <> %(sold_out)s AND NOT EXISTS (
+                    SELECT FROM purchases_entry
+                    WHERE purchase_id = purchases_purchase.id AND kind = '{Entry.Kind.UNDELIVERABLE}'
+                )
         ) AS undone_today
     FROM purchases_purchase WHERE buyer_id = %(buyer)s
 ) own
@@ -285,6 +290,7 @@ def _lock_item(*, item_id: int, buyer_id: int, token: str, now: datetime) -> Sto
         "since": now - timedelta(days=1),
         "reserves": sorted(state.value for state in RESERVES),
         "undone": sorted(state.value for state in UNDONE),
+        "sold_out": labels.GONE_MEANWHILE,  # the shop's failures do not count against the buyer
     }
     with pipelined(), by_index():
         run(LOCK_BUYER, values)
@@ -401,7 +407,10 @@ def decline_order(*, reference: str, now: datetime) -> None:
 
 
 def _cancel_undeliverable(purchase: Purchase, detail: str, now: datetime, by: str) -> None:
-    """Cancels a sale, and leaves its bottles out of the stock."""
+    """Cancels a sale, and ends the sales of its wine until the merchant has a new count."""
+    item = StockItem.objects.select_for_update(no_key=True).get(pk=purchase.item_id)
+    sell_out(item, now=now)
+    item.save(update_fields=["on_hand", "missing", "changed_at"])
     _log(purchase, Entry.Kind.UNDELIVERABLE, "", now, by=by)
     apply([StepResult(purchase.pk, Event.COMPENSATE, detail=detail, by=by, is_undeliverable=True)], now=now)
 
@@ -427,23 +436,21 @@ def confirm_arrival(*, buyer: Any, purchase_id: int, is_sure: bool, now: datetim
     return purchase
 
 
-def undo_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> datetime | None:
-    """Takes back the arrival of an order that was not shipped, and returns its time. None if there is none to undo.
+def undo_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> None:
+    """Takes back the arrival of an order that was not shipped. Any other order stays as it is.
 
     Raises Purchase.DoesNotExist, also for another person's.
     """
     with transaction.atomic():
         purchase = _lock_purchase(pk=purchase_id, buyer_id=buyer.pk)
         if not purchase.can_undo_arrival:
-            return None
-        arrived_at = purchase.arrived_at
+            return
         purchase.arrived_at = None
         purchase.save(update_fields=["arrived_at"])
         _log(purchase, Entry.Kind.NOT_ARRIVED, "", now)
         dropped_request = purchase.mails.filter(kind=PurchaseMail.Kind.REQUESTED, state=PurchaseMail.State.UNWANTED)
         if purchase.awaits_cancellation and dropped_request.exists():
             queue_new_email(purchase.pk, PurchaseMail.Kind.REQUESTED, now=now)
-    return arrived_at
 
 
 def _lock_purchase(**filters: Any) -> Purchase:

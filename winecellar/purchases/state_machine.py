@@ -142,17 +142,13 @@ DISPUTE_EVENTS = {
 
 @dataclass(frozen=True)
 class Transition:
-    """The next state and its effects. `command` is published with the change, delayed if `later` is set.
-
-    `is_canceled`: the purchase will be cancelled as soon as the emails about the sale are sent.
-    """
+    """The next state and its effects. `command` is published with the change, delayed if `later` is set."""
 
     state: PurchaseState
     bottles: StockChange = StockChange.KEEP
     command: str = ""
     later: bool = False
     emails: EmailSet = EmailSet.NONE
-    is_canceled: bool = False
 
 
 class PurchaseRefusedError(ValueError):
@@ -180,7 +176,7 @@ def decide(
     """Returns the transition for an event. `in_stock`: whether there are enough bottles for this purchase.
 
     `is_unshipped`: whether the merchant still has the bottles, so that a paid purchase can be cancelled. `is_canceled`:
-    whether it was cancelled while the emails about the sale were being sent. The merchant gets those first.
+    whether it has a stored cancellation that waits for the emails about the sale, in `canceled_at`.
     `is_refund_pending`: whether the provider has begun to refund all that is left. `is_payment_unknown`: whether it
     has no such payment, as after leaving test mode. `is_undeliverable`: whether it is cancelled because the merchant
     lacks the bottles. `dispute`: its state before the event.
@@ -195,11 +191,11 @@ def decide(
         return Transition(PurchaseState.RESOLVED)
     is_refunded = event is Event.REFUND_MADE or (is_refund_pending and is_unshipped)
     if state in SOLD and is_refunded and dispute is not DisputeState.LOST:  # a lost dispute has its own rules
-        return _decide_refund_elsewhere(state, event, is_unshipped=is_unshipped, is_canceled=is_canceled)
+        return _decide_refund_elsewhere(event, is_unshipped=is_unshipped)
     if state in SOLD and is_unshipped and (transition := _decide_unshipped(state, event, is_canceled, dispute)):
         return _CANCEL_UNDELIVERABLE if is_undeliverable else transition
     if event in OPERATOR_EVENTS:
-        return _decide_for_operator(state, event, is_canceled=is_canceled)
+        return _decide_for_operator(state, event)
     if dispute is DisputeState.LOST or is_refund_pending:
         in_stock = False  # nothing is sold for money that is gone
     return _decide_payment(state, event, in_stock=in_stock)
@@ -225,14 +221,10 @@ def _decide_payment(state: PurchaseState, event: Event, *, in_stock: bool) -> Tr
             return Transition(state)
 
 
-def _decide_refund_elsewhere(
-    state: PurchaseState, event: Event, *, is_unshipped: bool, is_canceled: bool
-) -> Transition:
+def _decide_refund_elsewhere(event: Event, *, is_unshipped: bool) -> Transition:
     """Ends a sale that was refunded in full at the provider. Before shipping, that is a cancellation."""
     if not is_unshipped:
         return Transition(PurchaseState.REFUNDED, emails=EmailSet.REFUND_AFTER_SHIPPING)
-    if state is PurchaseState.NOTIFYING:
-        return Transition(state, is_canceled=not is_canceled)
     if event is Event.REFUND_MADE:
         return Transition(PurchaseState.REFUNDED, StockChange.RETURN, emails=EmailSet.REFUND_BEFORE_SHIPPING)
     return _CANCEL_SALE  # which waits for the pending refund
@@ -248,9 +240,7 @@ def _decide_unshipped(
             raise PurchaseRefusedError(
                 "A disputed charge cannot be refunded here. Accept the dispute in the provider’s dashboard instead."
             )
-        case PurchaseState.NOTIFYING, Event.COMPENSATE if not is_canceled:
-            return Transition(state, is_canceled=True)
-        case PurchaseState.COMPLETED, Event.COMPENSATE:
+        case _, Event.COMPENSATE:
             return _CANCEL_SALE
         case PurchaseState.NOTIFYING, Event.NOTIFIED if is_canceled:
             return _CANCEL_SALE
@@ -267,10 +257,8 @@ def _decide_dispute(state: PurchaseState, event: Event, *, is_unshipped: bool, b
             return Transition(state, emails=EmailSet.HOLD)
         case PurchaseState.COMPLETED, Event.DISPUTE_WON if is_unshipped:
             return Transition(state, emails=EmailSet.END_OF_HOLD)
-        case PurchaseState.COMPLETED, Event.DISPUTE_LOST if is_unshipped:
+        case PurchaseState.NOTIFYING | PurchaseState.COMPLETED, Event.DISPUTE_LOST if is_unshipped:
             return _CANCEL_SALE
-        case PurchaseState.NOTIFYING, Event.DISPUTE_LOST if is_unshipped:
-            return Transition(state, is_canceled=True)
         case PurchaseState.NOTIFYING | PurchaseState.COMPLETED, Event.DISPUTE_LOST:
             return Transition(state, emails=EmailSet.CHARGEBACK)
         case PurchaseState.REFUNDING, Event.DISPUTE_WON | Event.DISPUTE_LOST:
@@ -338,7 +326,7 @@ def _decide_refunding(event: Event) -> Transition:
             return Transition(PurchaseState.REFUNDING)
 
 
-def _decide_for_operator(state: PurchaseState, event: Event, *, is_canceled: bool) -> Transition:
+def _decide_for_operator(state: PurchaseState, event: Event) -> Transition:
     if state in ENDED:
         raise PurchaseRefusedError(
             "This purchase has ended and cannot be changed. Check its payments and the stock manually."
@@ -364,7 +352,7 @@ def _decide_for_operator(state: PurchaseState, event: Event, *, is_canceled: boo
             return Transition(PurchaseState.CALLING_OFF, StockChange.RELEASE, command=CALL_OFF_PURCHASE)
         case Event.COMPENSATE, PurchaseState.LAPSED | PurchaseState.CHARGE_UNCLEAR:
             return Transition(PurchaseState.CALLING_OFF, command=CALL_OFF_PURCHASE)
-        case Event.COMPENSATE, PurchaseState.NOTIFYING if not is_canceled:
+        case Event.COMPENSATE, PurchaseState.NOTIFYING:
             raise PurchaseRefusedError(
                 "This purchase can no longer be cancelled. Ask the merchant, then refund it in the provider’s"
                 " dashboard."

@@ -28,6 +28,12 @@ def move_bottles(item: StockItem, quantity: int, change: StockChange, *, now: da
     _set(item, actual)
 
 
+def sell_out(item: StockItem, *, now: datetime) -> None:
+    """Notes that the merchant has no bottles. Its last count stays, so that repeating it changes nothing."""
+    item.changed_at = now
+    _set(item, 0)
+
+
 def count_bottles(item: StockItem, count: StockCount, *, sold: int = 0) -> None:
     """Applies a merchant's count.
 

@@ -97,18 +97,21 @@ WHERE item.id = new.id
 """
 
 
-# Counts paid purchases, whose merchant is emailed at the time of their last change, and those refunded after shipping
-# or for lack of bottles.
+# Counts paid purchases, whose merchant is emailed at the time of their last change, and those refunded after shipping.
 SOLD_SINCE = f"""
 SELECT new.id, sum(purchase.quantity)
 FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, since timestamptz)
 JOIN purchases_purchase purchase ON purchase.item_id = new.id AND purchase.changed_at >= new.since
 WHERE purchase.state IN ({", ".join(f"'{state.value}'" for state in sorted(SOLD))})
-    OR purchase.created_at >= new.since AND (
-        coalesce(purchase.shipped_at, purchase.arrived_at) IS NOT NULL
-        OR EXISTS (SELECT FROM purchases_entry WHERE purchase_id = purchase.id AND kind = '{Entry.Kind.UNDELIVERABLE}')
-    )
+    OR purchase.created_at >= new.since AND coalesce(purchase.shipped_at, purchase.arrived_at) IS NOT NULL
 GROUP BY new.id
+"""  # noqa: S608  # constants
+# The items of which the merchant could not deliver an order since then.
+SOLD_OUT_SINCE = f"""
+SELECT new.id FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, since timestamptz)
+JOIN purchases_purchase purchase ON purchase.item_id = new.id AND purchase.changed_at >= new.since
+JOIN purchases_entry entry ON entry.purchase_id = purchase.id AND entry.at >= new.since
+WHERE entry.kind = '{Entry.Kind.UNDELIVERABLE}'
 """  # noqa: S608  # constants
 
 
@@ -124,17 +127,26 @@ def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
         items = read_rows(StockItem, locked)
         if not items:
             return
-        sold = _sold_since({item: since for item in items if (since := counts[item.wine_id].since)})
+        sold = _sold_since({item: counts[item.wine_id] for item in items})
         for item in items:
             count_bottles(item, counts[item.wine_id], sold=sold.get(item.pk, 0))
         saved = to_records(items, ("id", "on_hand", "missing", "counted", "counted_at"))
         run(SAVE_COUNTED, [dumps(saved)], keep_plan=False)
 
 
-def _sold_since(times: Mapping[StockItem, datetime]) -> dict[int, int]:
-    """Returns the bottles sold since then, by stock item. The caller has locked the items. No query without sales."""
-    rows = [{"id": item.pk, "since": at} for item, at in times.items() if at < item.changed_at]
-    return dict(run(SOLD_SINCE, [dumps(rows)], keep_plan=False).fetchall()) if rows else {}
+def _sold_since(counts: Mapping[StockItem, StockCount]) -> dict[int, int]:
+    """Returns how many bottles have gone since the counts' `since`, by stock item: all, if an order was undeliverable.
+
+    The caller has locked the items. No query without sales.
+    """
+    outdated = {item.pk: count for item, count in counts.items() if count.since and count.since < item.changed_at}
+    if not outdated:
+        return {}
+    rows = dumps([{"id": pk, "since": count.since} for pk, count in outdated.items()])
+    sold = dict(run(SOLD_SINCE, [rows], keep_plan=False).fetchall())
+    for (pk,) in run(SOLD_OUT_SINCE, [rows], keep_plan=False).fetchall():
+        sold[pk] = outdated[pk].quantity or 0
+    return sold
 
 
 def move_stock(

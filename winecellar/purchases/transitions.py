@@ -114,7 +114,6 @@ PURCHASE_COLUMNS = (
     "intent_id",
     "reason",
     "bank_url",
-    "canceled_at",
     "dispute",
     "unsettled_since",
     "unchecked_since",
@@ -127,12 +126,12 @@ STOCK_COLUMNS = ("id", "on_hand", "reserved", "missing", "changed_at")
 SAVE = """
 WITH purchase AS (
     UPDATE purchases_purchase SET state = new.state, changed_at = new.changed_at, asked_at = new.asked_at,
-        intent_id = new.intent_id, reason = new.reason, bank_url = new.bank_url, canceled_at = new.canceled_at,
+        intent_id = new.intent_id, reason = new.reason, bank_url = new.bank_url,
         dispute = new.dispute, unsettled_since = new.unsettled_since, unchecked_since = new.unchecked_since,
         is_payment_unknown = new.is_payment_unknown
     FROM jsonb_to_recordset(%(purchases)s::jsonb) AS new
         (id bigint, state text, changed_at timestamptz, asked_at timestamptz, intent_id text, reason text,
-         bank_url text, canceled_at timestamptz, dispute text, unsettled_since timestamptz,
+         bank_url text, dispute text, unsettled_since timestamptz,
          unchecked_since timestamptz, is_payment_unknown boolean)
     WHERE purchases_purchase.id = new.id
 ),
@@ -280,6 +279,14 @@ def _step(purchase: Purchase, item: StockItem | None, result: StepResult, change
     purchase.state = transition.state
 
 
+def _explain_failure(purchase: Purchase, result: StepResult, transition: Transition) -> str:
+    """Returns why an order fails with this transition, for its buyer. The provider's reason takes its place."""
+    is_money_gone = bool(purchase.dispute) or (result.status is not None and result.status.is_refund_pending)
+    if is_money_gone:
+        return ""
+    return labels.FAILURE_REASONS.get((PurchaseState(purchase.state), transition.state), "")
+
+
 def _lock(
     ids: list[int], rows: Sequence[Purchase] | None, settled: Set[PurchaseState]
 ) -> tuple[Sequence[Purchase], Sequence[StockItem]]:
@@ -312,7 +319,7 @@ class _Changes:
         elif result.event in DISPUTE_EVENTS.values():
             kind = Entry.Kind.DISPUTE
         else:
-            kind = Entry.Kind.CHANGED if is_changed or transition.is_canceled else Entry.Kind.ANSWERED
+            kind = Entry.Kind.CHANGED if is_changed else Entry.Kind.ANSWERED
         self.entries.append(
             {
                 "purchase": purchase.pk,
@@ -330,8 +337,7 @@ class _Changes:
             purchase.changed_at = self.now
         if transition.state is PurchaseState.RESOLVED and purchase.is_payment_unknown:
             purchase.unsettled_since = purchase.unchecked_since = None
-        if transition.is_canceled:
-            purchase.canceled_at = self.now
+        purchase.reason = purchase.reason or _explain_failure(purchase, result, transition)
         if result.status is not None:
             self._add_refund_emails(purchase, result.event, result.status, transition.state)
             self._add_status(purchase, result.status, transition.state)

@@ -108,11 +108,15 @@ def delivery_address(request: HttpRequest) -> HttpResponse:
         next_page = reverse("purchases")
     initial = _address(request) or {"name": getattr(request.user, "name", "")}
     form = DeliveryAddressForm(request.POST or None, initial=initial)
+    assert request.user.pk is not None, "behind login_required"
+    note = labels.OPEN_ORDERS_KEEP_ADDRESS if selectors.select_open_orders(request.user.pk).exists() else ""
     if request.method == "POST" and form.is_valid():
         services.save_address(buyer=request.user, address=form.cleaned_data)
         messages.success(request, labels.ADDRESS_SAVED)
+        if note:
+            messages.info(request, note)
         return redirect(next_page)
-    return render(request, "purchases/address.html", {"form": form, "next": next_page})
+    return render(request, "purchases/address.html", {"form": form, "next": next_page, "note": note})
 
 
 @login_required
@@ -142,7 +146,8 @@ def purchase_cancel(request: HttpRequest, pk: int) -> HttpResponse:
     except PurchaseRefusedError:
         messages.error(request, labels.TOO_LATE_TO_CANCEL)
     else:
-        messages.success(request, labels.ORDER_CANCELED if is_canceled else labels.CANCELLATION_REQUESTED)
+        if is_canceled:  # otherwise the order's status says what happens next, and stays true
+            messages.success(request, labels.ORDER_CANCELED)
     return redirect("purchase", pk=pk)
 
 

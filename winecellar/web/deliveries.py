@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from collections.abc import Sequence
 from typing import Any
 
 from django.contrib import messages
 from django.contrib.auth.decorators import login_required
 from django.db import transaction
+from django.db.models import QuerySet
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
@@ -16,7 +17,9 @@ from django.views.decorators.http import require_http_methods, require_POST
 from pricing.constants import LARGEST_PRICE
 from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.services import CellarRefusedError, add_bottles, delete_bottles, get_or_create_cellar
+from winecellar.cellars.models import Bottle
 from winecellar.cellars.my_wines.services import join_purchase
+from winecellar.cellars.user_cellars import cellar_id_of
 from winecellar.purchases import labels as purchase_labels
 from winecellar.purchases.models import Purchase
 from winecellar.purchases.services import NotShippedError, confirm_arrival, undo_arrival
@@ -65,26 +68,36 @@ def _ask_if_arrived(request: HttpRequest, pk: int) -> HttpResponse:
 def purchase_not_arrived(request: HttpRequest, pk: int) -> HttpResponse:
     assert request.user.pk is not None, "behind login_required"
     now = timezone.now()
-    try:
-        with transaction.atomic():
-            if arrived_at := undo_arrival(buyer=request.user, purchase_id=pk, now=now):
-                messages.success(request, _remove_bottles(request.user.pk, arrived_at, now))
-    except Purchase.DoesNotExist as error:
-        raise Http404("No such purchase of this person") from error
+    with transaction.atomic():
+        own = Purchase.objects.select_for_update(no_key=True).filter(buyer=request.user.pk)
+        purchase = get_object_or_404(own, pk=pk)
+        if not purchase.can_undo_arrival:
+            return redirect("purchase", pk=pk)
+        cellar = get_or_create_cellar(user_id=request.user.pk, now=now)
+        rows = list(_select_arrived(purchase).select_for_update(of=("self",)).order_by("pk"))
+        if not _are_as_they_arrived(rows, purchase):
+            messages.error(request, purchase_labels.ARRIVAL_NOT_UNDONE)
+            return redirect("purchase", pk=pk)
+        undo_arrival(buyer=request.user, purchase_id=pk, now=now)
+        for row in rows:
+            delete_bottles(cellar=cellar, bottle_id=row.pk)
+    messages.success(request, purchase_labels.ARRIVAL_UNDONE_WITH_BOTTLES if rows else purchase_labels.ARRIVAL_UNDONE)
     return redirect("purchase", pk=pk)
 
 
-def _remove_bottles(user_id: int, arrived_at: datetime, now: datetime) -> str:
-    """Deletes the bottles that an arrival has added, unless one was opened or has a note. Returns what to report."""
-    cellar = get_or_create_cellar(user_id=user_id, now=now)
-    rows = cellar.bottles.filter(created_at=arrived_at)  # several, if some bottles were moved
-    if not rows:
-        return purchase_labels.ARRIVAL_UNDONE
-    if any(row.consumptions.exists() or row.note for row in rows):
-        return purchase_labels.ARRIVAL_UNDONE_BOTTLES_KEPT
-    for row in rows:
-        delete_bottles(cellar=cellar, bottle_id=row.pk)
-    return purchase_labels.ARRIVAL_UNDONE_WITH_BOTTLES
+def offers_undo(purchase: Purchase) -> bool:
+    """Returns whether undoing an order's arrival would take back exactly what it has added."""
+    return purchase.can_undo_arrival and _are_as_they_arrived(list(_select_arrived(purchase)), purchase)
+
+
+def _select_arrived(purchase: Purchase) -> QuerySet[Bottle]:
+    """Selects the rows of an arrival: several if some bottles were moved, and none if the buyer has deleted them."""
+    assert purchase.buyer_id is not None
+    return Bottle.objects.filter(cellar=cellar_id_of(purchase.buyer_id), created_at=purchase.arrived_at)
+
+
+def _are_as_they_arrived(rows: Sequence[Bottle], purchase: Purchase) -> bool:
+    return all(row.changed_at is None and row.quantity == purchase.quantity for row in rows)
 
 
 def _details(purchase: Purchase) -> dict[str, Any]:

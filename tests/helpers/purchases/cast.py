@@ -188,7 +188,9 @@ def check_books(provider: PaymentServer, *, bottles: dict[int, int], ended: bool
         kinds = set(row.mails.filter(state=PurchaseMail.State.SENT).values_list("kind", flat=True))
         if row.entries.filter(came_from__in=SOLD, state__in=[PurchaseState.REFUNDING, PurchaseState.REFUNDED]):
             notice = "repaid" if row.is_shipped else "canceled"
-            assert {"bought", "sold", notice} <= kinds, f"{row.reference}: the merchant was not told"
+            was_completed = row.entries.filter(state=PurchaseState.COMPLETED).exists()
+            due = {"bought", "sold", notice} if was_completed else {notice}  # or those of the sale became untrue
+            assert due <= kinds, f"{row.reference}: the merchant was not told"
         elif state not in SOLD:
             assert not kinds & {"bought", "sold"}, f"{row.reference}: told of a purchase that did not happen"
         if state is PurchaseState.COMPLETED:

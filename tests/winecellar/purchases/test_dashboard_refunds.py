@@ -7,6 +7,7 @@ from django.core import mail
 from django.utils import timezone
 
 from jobs.worker.process.draining import drain
+from pricing.callbacks import StockCount
 from tests.helpers.pages.forms import open_form
 from tests.helpers.purchases.cast import alarms, cancel_and_accept, check_books, state_of, work
 from tests.helpers.purchases.operators import operator
@@ -65,15 +66,19 @@ def test_a_buyer_who_cancels_at_the_same_time_is_refunded_once(provider: Payment
     assert_cancelled(provider, purchase)
 
 
-def test_the_merchant_hears_of_the_sale_before_its_refund(provider: PaymentServer) -> None:
+def test_a_refund_before_the_emails_about_the_sale_takes_their_place(provider: PaymentServer) -> None:
     purchase = order(provider)
     drain(["purchase-payment"])
     provider.bank.refund(*provider.bank.intents)
     send(provider.bank.events[-1])
     drain(["purchase-payment"])
-    assert (state_of(purchase), ship(purchase).shipped_at) == (PurchaseState.NOTIFYING, None)
+    assert (state_of(purchase), ship(purchase).shipped_at) == (PurchaseState.REFUNDED, None)
     work(waits=True)
-    assert_cancelled(provider, purchase)
+    assert sorted(email.subject.partition(":")[0] for email in mail.outbox) == [
+        "Cancelled, please don’t ship",
+        "Your refund",
+    ]
+    check_books(provider, bottles={purchase.item_id: 12})
 
 
 def test_a_refund_during_the_banks_inquiry_ends_the_hold_as_a_cancellation(provider: PaymentServer) -> None:
@@ -100,7 +105,9 @@ def test_after_shipping_the_bottles_stay_sold_and_a_failed_refund_raises_an_alar
     assert "shipped, and then refunded" in shipping_page(purchase)
     assert "Our team refunded the full amount." in buyers_page(purchase)
     item = StockItem.objects.get()
-    assert stock_counts._sold_since({item: purchase.created_at - timedelta(seconds=1)}) == {item.pk: 2}
+    counted_at = purchase.created_at - timedelta(seconds=1)
+    count = StockCount(item.wine_id, 12, timezone.now(), item.price, item.currency, is_new=False, since=counted_at)
+    assert stock_counts._sold_since({item: count}) == {item.pk: 2}
     provider.bank.end_refund(refund["id"], "failed")
     report(provider)
     assert list(alarms()) == ["purchase-needs-person"]

@@ -24,7 +24,7 @@ from tests.helpers.purchases.webhooks import send
 from winecellar.cellars.models import Bottle
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
-from winecellar.purchases import services, stock_counts
+from winecellar.purchases import services
 from winecellar.purchases.emails import SIGNER
 from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.state_machine import Event, PurchaseRefusedError, PurchaseState
@@ -129,13 +129,14 @@ def test_a_cancellation_is_refunded_when_the_merchant_says_that_nothing_was_ship
 
 
 def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider: PaymentServer) -> None:
-    """It is carried out when they are sent, so that the merchant gets both emails in their order."""
+    """It waits for no email, and nobody is told of the sale afterwards."""
     purchase = buy(buyer(provider), stock(12), 2)
     drain(["purchase-payment"])
     assert state_of(purchase) is PurchaseState.NOTIFYING
     client, link = signed_in(person()), f"/ship/{SIGNER.sign(purchase.reference)}"
     assert "Cancel order" in read(client.get(f"/purchases/{purchase.pk}")).words
     client.post(f"/purchases/{purchase.pk}/cancel")
+    assert state_of(purchase) is PurchaseState.REFUNDING
     page = read(client.get(f"/purchases/{purchase.pk}")).words
     assert "Refund in progress You cancelled this order. We are refunding the full amount." in page
     assert "Cancel order" not in page and "It arrived" not in page
@@ -148,9 +149,9 @@ def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider:
     purchase.refresh_from_db()
     assert (purchase.state, purchase.shipped_at, purchase.arrived_at) == (PurchaseState.REFUNDED, None, None)
     assert [subject.partition(":")[0] for subject in subjects_to("orders@merchant.example")] == [
-        "Sold",
-        "Cancelled, please don’t ship",
+        "Cancelled, please don’t ship"
     ]
+    assert [subject.partition(":")[0] for subject in subjects_to("alice@winecellar.example")] == ["Your refund"]
     assert len(provider.bank.refunds) == 1
     check_books(provider, bottles={purchase.item_id: 12})
 
@@ -237,9 +238,7 @@ def test_bottles_that_the_merchant_cannot_deliver_are_refunded_and_not_sold_agai
     assert "was cancelled, because the shop can’t deliver it. We refunded the full amount." in refund.body
     page = read(signed_in(person()).get(f"/purchases/{purchase.pk}")).words
     assert "The shop can’t deliver this order. We refunded the full amount." in page
-    check_books(provider, bottles={purchase.item_id: 10})
-    item = StockItem.objects.get()
-    assert stock_counts._sold_since({item: purchase.created_at - timedelta(seconds=1)}) == {item.pk: 2}
+    check_books(provider, bottles={purchase.item_id: 0})
 
 
 def test_the_merchant_removes_a_wrong_tracking_number(provider: PaymentServer) -> None:
@@ -253,8 +252,7 @@ def test_the_merchant_removes_a_wrong_tracking_number(provider: PaymentServer) -
     assert "has removed the tracking number" in mail.outbox[-1].body
 
 
-@pytest.mark.parametrize("has_note", [False, True])
-def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: PaymentServer, has_note: bool) -> None:
+def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: PaymentServer) -> None:
     purchase = paid(provider)
     alice, page = make_browser(person()), f"/purchases/{purchase.pk}"
     question = open_form(alice, "/cellar", "It arrived").send(alice, follow=True)
@@ -265,9 +263,9 @@ def test_an_arrival_before_shipping_is_asked_about_and_can_be_undone(provider: P
     assert find_form(question, "Yes, I have the bottles").send(alice).url == page
     assert alice.get(f"{page}/arrived").url == page, "Back does not ask again"
     assert "If you haven’t sent the bottles" in shipping_page(Purchase.objects.get())
-    assert Bottle.objects.update(note="Lovely" if has_note else "") == 1
+    assert Bottle.objects.count() == 1
     open_form(alice, page, "Undo").send(alice)
-    assert (Purchase.objects.get().is_unshipped, Bottle.objects.count()) == (True, int(has_note))
+    assert (Purchase.objects.get().is_unshipped, Bottle.objects.count()) == (True, 0)
     assert "Cancel order" in read(alice.get(page)).words
 
 

@@ -130,15 +130,11 @@ def test_every_state_handles_every_event(state: PurchaseState) -> None:
 
 
 def test_only_a_paid_purchase_that_is_not_shipped_can_be_canceled_afterwards() -> None:
-    """Once the emails about the sale are sent. Besides that, only disputes and refunds depend on the delivery."""
+    """It waits for no email. Besides that, only disputes and refunds depend on the delivery."""
     back = Transition(S.REFUNDING, StockChange.RETURN, command=REFUND, emails=EmailSet.CANCELLATION)
     assert decide(S.COMPLETED, E.COMPENSATE, in_stock=False, is_unshipped=True) == back
-    assert decide(S.NOTIFYING, E.COMPENSATE, in_stock=False, is_unshipped=True) == Transition(
-        S.NOTIFYING, is_canceled=True
-    )
+    assert decide(S.NOTIFYING, E.COMPENSATE, in_stock=False, is_unshipped=True) == back
     assert decide(S.NOTIFYING, E.NOTIFIED, in_stock=False, is_unshipped=True, is_canceled=True) == back
-    with pytest.raises(PurchaseRefusedError, match="already being cancelled"):
-        decide(S.NOTIFYING, E.COMPENSATE, in_stock=False, is_unshipped=True, is_canceled=True)
     with pytest.raises(PurchaseRefusedError, match="can no longer be cancelled"):
         decide(S.NOTIFYING, E.COMPENSATE, in_stock=False, is_unshipped=False)
     for state, event, is_canceled in itertools.product(PurchaseState, Event, (False, True)):
@@ -154,17 +150,15 @@ def test_a_full_refund_cancels_an_unshipped_order_even_while_it_is_pending() -> 
     expected = {
         (S.COMPLETED, E.REFUND_MADE): ended,
         (S.COMPLETED, E.CHECKED): Transition(S.REFUNDING, StockChange.RETURN, REFUND, emails=EmailSet.CANCELLATION),
-        (S.NOTIFYING, E.REFUND_MADE): Transition(S.NOTIFYING, is_canceled=True),
-        (S.NOTIFYING, E.CHECKED): Transition(S.NOTIFYING, is_canceled=True),
+        (S.NOTIFYING, E.REFUND_MADE): ended,
+        (S.NOTIFYING, E.CHECKED): Transition(S.REFUNDING, StockChange.RETURN, REFUND, emails=EmailSet.CANCELLATION),
         (S.LAPSED, E.CHARGED): TO_REFUND,
     }
     for (state, event), transition in expected.items():
         is_pending = event is not E.REFUND_MADE
         assert decide(state, event, in_stock=True, is_unshipped=True, is_refund_pending=is_pending) == transition
     assert decide(S.COMPLETED, E.CHECKED, in_stock=True, is_refund_pending=True) == Transition(S.COMPLETED)
-    assert decide(S.NOTIFYING, E.REFUND_MADE, in_stock=True, is_unshipped=True, is_canceled=True) == Transition(
-        S.NOTIFYING
-    )
+    assert decide(S.NOTIFYING, E.REFUND_MADE, in_stock=True, is_unshipped=True, is_canceled=True) == ended
 
 
 def test_a_dispute_holds_an_unshipped_order_and_losing_it_cancels_the_order() -> None:
@@ -177,7 +171,7 @@ def test_a_dispute_holds_an_unshipped_order_and_losing_it_cancels_the_order() ->
         (S.NOTIFYING, E.DISPUTE_OPENED, none): Transition(S.NOTIFYING),
         (S.NOTIFYING, E.NOTIFIED, none): Transition(S.COMPLETED),
         (S.NOTIFYING, E.NOTIFIED, open_): Transition(S.COMPLETED, emails=EmailSet.HOLD),
-        (S.NOTIFYING, E.DISPUTE_LOST, open_): Transition(S.NOTIFYING, is_canceled=True),
+        (S.NOTIFYING, E.DISPUTE_LOST, open_): back,
         (S.NOTIFYING, E.REFUND_MADE, lost): Transition(S.NOTIFYING),
         (S.ASKING, E.CHARGED, lost): SOLD_BY_MERCHANT,
         (S.REFUNDED, E.DISPUTE_WON, open_): Transition(S.REFUNDED),
