@@ -52,7 +52,7 @@ def words(response: Any) -> str:
 
 def test_a_visitors_alert_waits_until_the_link_is_used() -> None:
     response = ask()
-    assert "Check your email We sent a link to nora@winecellar.example." in words(response)
+    assert "Check your email We’re sending a link to nora@winecellar.example." in words(response)
     assert not Alert.objects.exists()
     assert not User.objects.exists()
     message = mail_to(NORA)

@@ -197,7 +197,7 @@ def test_a_visitor_creates_an_alert_and_activates_it_on_another_device(visit: Vi
     me.page.get_by_label("Your price").fill(f"{target},00")
     me.page.get_by_label("Email", exact=True).fill(me.address)
     me.clicks("Create alert")
-    me.sees(f"We sent a link to {me.address}.")
+    me.sees(f"We’re sending a link to {me.address}.")
 
     # The phone has the mailbox. The link shows a button, which creates the alert and signs in there.
     me.page = phone

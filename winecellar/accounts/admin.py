@@ -109,6 +109,7 @@ class PersonAdmin(EditingAdmin, UserAdmin):  # type: ignore[type-arg]
             super().save_model(request, obj, form, change)
             if "email" in form.changed_data:
                 address = services.set_address(user=obj, email=obj.email)
+                services.end_other_sessions(request, user_id=obj.pk)
                 get_adapter().send_confirmation_link(request, address)
 
     def has_delete_permission(self, request: HttpRequest, obj: Any = None) -> bool:

@@ -23,7 +23,7 @@ def detach_buyer(*, user_id: int, email: str) -> None:
 
 @Callback
 def delete_pending_alerts(*, user_id: int, email: str) -> None:
-    """Deletes the alerts that were requested for the address of an erased account. Connected by alerts."""
+    """Deletes the alerts that were requested for an address that an account no longer has. Connected by alerts."""
     raise NotImplementedError
 
 

@@ -26,13 +26,12 @@ from django.core.validators import RegexValidator
 from django.db import IntegrityError, transaction
 from django.http import HttpRequest
 
-from winecellar.accounts import known_devices, labels, services
+from winecellar.accounts import chosen_passwords, known_devices, labels, services
 from winecellar.accounts.models import User
 
 MAX_PASSWORD_LENGTH = 4_096
 MAX_ADDRESS_LENGTH = 254  # RFC 5321, and the column
 MAX_CODE_LENGTH = 20
-SIGNED_UP_AS = "signed_up_as"  # the session's key for the account whose password this browser has chosen
 
 
 def address_field(autocomplete: str = "email", label: str = "Email") -> forms.EmailField:
@@ -105,12 +104,23 @@ class SignUpForm(SignupForm):
                     return super().try_save(request)
             except IntegrityError:  # another request has just created the account
                 self.account_already_exists = True
+        if user := self._sign_up_again(request):
+            return user, None
         User().set_password(self.cleaned_data["password1"])  # takes as long as creating an account does
         return super().try_save(request)
 
+    def _sign_up_again(self, request: HttpRequest) -> User | None:
+        """Returns the address's account if it still waits for its link, so that it gets another."""
+        with transaction.atomic():
+            waiting = services.select_new_accounts(self.cleaned_data["email"]).filter(is_active=True)
+            user = waiting.select_for_update(no_key=True, of=("self",)).first()
+            if user:
+                chosen_passwords.choose_again(request, user, self.cleaned_data["password1"])
+        return user
+
     def save(self, request: HttpRequest) -> User:
         user = User.objects.create_user(self.cleaned_data["email"], self.cleaned_data["password1"])
-        request.session[SIGNED_UP_AS] = user.reference
+        chosen_passwords.remember(request, user, user.password)
         return user
 
 

@@ -13,9 +13,9 @@ MESSAGES = {
     "account/messages/email_deleted.txt": "We cancelled the change to {email}.",
     "account/messages/logged_out.txt": "You’re signed out.",
     "account/messages/password_changed.txt": "Your password was changed. You’re signed out on all other devices.",
-    "mfa/messages/totp_activated.txt": "Two-step sign-in is on.",
+    "mfa/messages/totp_activated.txt": "Two-step sign-in is on. You’re signed out on all other devices.",
     "mfa/messages/totp_deactivated.txt": "Two-step sign-in is off.",
-    "mfa/messages/recovery_codes_generated.txt": "You have new recovery codes. Save them somewhere safe.",
+    "mfa/messages/recovery_codes_generated.txt": "You have new recovery codes.",
 }
 
 ERRORS = {
@@ -37,13 +37,15 @@ SECOND_FACTOR_ERRORS = {
     "unreadable": "We can’t read your two-step sign-in settings. Reply to any of our emails, and we’ll help.",
 }
 
-LINK_SENT = "We sent a link to {email}. Click it to confirm the address."
-LINK_SENT_BEFORE = "We just sent a link to {email}. Check your spam folder, or try again in a few minutes."
+LINK_SENT = "We’re sending a link to {email}. Click it to confirm the address."
+LINK_SENT_BEFORE = "You just asked for a link to {email}. Check your spam folder, or try again in a few minutes."
 LINK_DELAYED = "We’ll send the link to {email} as soon as we can."
 SIGN_UP_ELSEWHERE_ENDED = (
     "A password was chosen for this address in another browser. For your security, it no longer works. "
     "You can set a new one under Account."
 )
+PASSWORD_NEEDED = "Your account has no password yet. Click “Forgot your password?” to set one."  # noqa: S105
+OTHERS_SIGNED_OUT = "You’re signed out on all other devices."
 LINK_NOT_SENT = "This site can’t send emails yet. Ask the person who runs it for the link that confirms {email}."
 SIGNED_OUT_NOTHING_SAVED = "Nothing was saved, because you are not signed in. Sign in and try again."
 SIGN_IN_TO_CHANGE_ADDRESS = "Sign in to confirm your new email address."
@@ -190,8 +192,8 @@ ALLAUTH_EMAILS = {
 NOTICES = {
     "address_change_requested": AccountEmail(
         subject="Your email address is about to change",
-        text="The email address of your Winecellar account will change to {new_email} once you click the link we sent "
-        "there.",
+        text="The email address of your Winecellar account will change to {new_email} once you click the link that "
+        "we’re sending there.",
         button="Reset password",
         link="reset",
         footer="Not you? Reset your password now. That cancels the change and signs everyone else out.",

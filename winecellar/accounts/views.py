@@ -28,7 +28,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods, require_safe
 
-from winecellar.accounts import callbacks, labels, personal_data
+from winecellar.accounts import callbacks, labels, personal_data, services
 from winecellar.accounts.emails import is_provider_away
 from winecellar.accounts.forms import EraseForm
 from winecellar.accounts.models import User
@@ -81,9 +81,13 @@ class ConfirmAddressView(ConfirmEmailView):
 
     def post(self, *args: Any, **options: Any) -> Any:
         try:
-            return super().post(*args, **options)
+            response = super().post(*args, **options)
         except Http404:
             return self.get(*args, **options)
+        user = User.objects.get(pk=self.object.email_address.user_id)
+        if not self.request.user.is_authenticated and not user.has_usable_password():
+            messages.info(self.request, labels.PASSWORD_NEEDED)
+        return response
 
 
 class ChangePasswordView(AtomicFormMixin, PasswordChangeView):
@@ -134,6 +138,8 @@ def turn_on_two_step(request: HttpRequest) -> HttpResponseBase:
     if has_authenticator_app(request.user):
         return redirect("mfa_index")
     response: HttpResponseBase = activate_totp(request)
+    if request.method == "POST" and has_authenticator_app(request.user):
+        services.end_other_sessions(request, user_id=_get_user(request).pk)
     return response
 
 
@@ -198,7 +204,12 @@ def _show_link_message(request: HttpRequest, address: EmailAddress, *, is_sent: 
 @never_cache
 @require_safe
 def export_data(request: HttpRequest) -> HttpResponseBase:
-    """Downloads the user's data. Asks for the password first, since the file holds everything in one place."""
+    """Downloads the user's data. Asks for the password first, since the file holds everything in one place.
+
+    Our links lead to a page first, or the browser would stay on the form for the password.
+    """
+    if "page" in request.GET:
+        return render(request, "account/data.html")
     response = StreamingHttpResponse(
         personal_data.export(person=_get_user(request), now=timezone.now()),
         content_type="application/json; charset=utf-8",

@@ -37,11 +37,11 @@ from pricing.text import one_line
 from security import rate_limits
 from security.sent_forms import mark_as_result
 from security.signed_links import LinkSigner
+from winecellar.accounts import chosen_passwords, mailboxes
 from winecellar.accounts import labels as account_labels
-from winecellar.accounts import mailboxes
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import compose
-from winecellar.accounts.forms import SIGNED_UP_AS, address_field
+from winecellar.accounts.forms import address_field
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
 from winecellar.cellars.household.personal_data import stop_sharing
@@ -200,7 +200,8 @@ def _confirmed_user(request: HttpRequest, pending: PendingAlert) -> User:
             stop_sharing(user_id=user.pk, now=timezone.now())
         get_adapter(request).confirm_email(request, EmailAddress.objects.get(user=user, primary=True))
         del user.address_is_confirmed  # cached
-        is_own_password = request.user.pk == user.pk or request.session.get(SIGNED_UP_AS) == user.reference
+        user.refresh_from_db(fields=["password"])
+        is_own_password = request.user.pk == user.pk or chosen_passwords.is_chosen_here(request, user)
         if not is_own_password:
             if user.has_usable_password():
                 messages.info(request, account_labels.SIGN_UP_ELSEWHERE_ENDED)

@@ -1,14 +1,18 @@
 """Changing the address: the old one stays until the new one is confirmed."""
 
+import re
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 from allauth.account.models import EmailAddress
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
+from alerts.models import Alert
 from tests.helpers.accounts import PASSWORD, link_in, mail_to, mails, with_password
-from tests.helpers.cast import alert, person, price
+from tests.helpers.cast import alert, person, price, wine
 from tests.helpers.pages.html import Page
 from winecellar.accounts.models import User
 
@@ -29,7 +33,7 @@ def test_the_old_address_stays_until_the_new_one_is_confirmed_and_is_then_notifi
     alice: User, as_alice: Client
 ) -> None:
     old = alice.email
-    assert f"Click the link we sent to {NEW}" in page(change_to(as_alice)).words
+    assert f"Click the link in our email to {NEW}" in page(change_to(as_alice)).words
     alert("160.00")
     price("150.00")
     recipients = {message.subject: message.to for message in mails()}
@@ -95,7 +99,7 @@ def test_an_address_mistyped_at_sign_up_can_be_changed(stranger: Client) -> None
 def test_requesting_a_taken_address_changes_and_reveals_nothing(alice: User, as_alice: Client) -> None:
     person("bob")
     response = change_to(as_alice, "bob@winecellar.example")
-    assert "We sent a link to bob@winecellar.example." in page(response).words
+    assert "We’re sending a link to bob@winecellar.example." in page(response).words
     message = mail_to("bob@winecellar.example")
     response = as_alice.get(link_in(message))
     assert "This email address is taken" in page(response).words
@@ -175,3 +179,20 @@ def test_only_the_link_makes_an_address_primary() -> None:
     client.post("/account/email", {"email": NEW, "action_primary": "1"})
     dora.refresh_from_db()
     assert dora.email == "dora@winecellar.example"
+
+
+def test_a_new_address_signs_the_other_browsers_out_and_ends_the_links_to_the_old_one(
+    alice: User, as_alice: Client
+) -> None:
+    other = Client()
+    other.force_login(alice)
+    Client().post(reverse("visitor-alert", args=[wine().pk]), {"target": "160", "email": alice.email})
+    link = urlsplit(re.findall(r"https?://\S+", str(mail_to(alice.email).body))[0]).path
+    assert Client().get(link).status_code == 200
+    change_to(as_alice)
+    assert other.get("/account").status_code == 200
+
+    as_alice.post("/confirm-address/" + confirmation_key(NEW))
+    assert (as_alice.get("/account").status_code, other.get("/account").status_code) == (200, 302)
+    Client().post(link)
+    assert (User.objects.count(), Alert.objects.count()) == (1, 0)

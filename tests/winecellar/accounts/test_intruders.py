@@ -159,7 +159,7 @@ def test_confirming_another_address_later_pauses_nothing(alice: User, as_alice: 
     assert alice.email == "alice@new.example"
     assert Channel.objects.filter(off_at=None).count() == 2
     assert Client().get(feed).status_code == 200
-    assert elsewhere.get("/account").status_code == 200
+    assert elsewhere.get("/account").status_code == 302
 
 
 # --- A link that changes the address -----------------------------------------------------------------------------

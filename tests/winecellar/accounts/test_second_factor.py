@@ -276,3 +276,10 @@ def test_an_operator_removes_a_lost_second_factor_and_sees_no_secret(
     assert "sealed-secret-of-bob" not in html
     assert as_alice.post(f"/admin/mfa/authenticator/{bobs.pk}/delete/", {"post": "yes"}).status_code == 302
     assert not Authenticator.objects.filter(pk=bobs.pk).exists()
+
+
+def test_turning_it_on_signs_the_other_browsers_out(alice: User, as_alice: Client, phone: Phone) -> None:
+    other = Client()
+    other.force_login(alice)
+    add_app(as_alice, phone)
+    assert (as_alice.get("/account").status_code, other.get("/account").status_code) == (200, 302)

@@ -125,7 +125,7 @@ def test_concurrent_sign_ups_with_one_address_create_one_account(monkeypatch: py
     monkeypatch.setattr(SignUpForm, "validate_unique_email", look_then_lose)
     assert sign_up(Client())["Location"] == "/sign-up/check-your-email"
     assert User.objects.count() == 1
-    assert [message.subject for message in mails()] == ["You already have an account"]
+    assert [message.subject for message in mails()] == ["Confirm your email address"]
 
 
 @pytest.mark.parametrize(
@@ -269,7 +269,7 @@ def test_alerts_wait_until_the_address_is_confirmed(stranger: Client) -> None:
     words, chip = page(response).words, f">{labels.UNCONFIRMED}</span>"
     assert "Alert created. Confirm your email address to activate it." in words
     assert chip in response.content.decode()
-    assert f"Confirm your email address to turn on your alerts. We sent a link to {DORA}." in words
+    assert f"Confirm your email address to turn on your alerts. Look for our link at {DORA}." in words
     assert chip in stranger.get("/alerts").content.decode()
     assert mails() == []
     price("140.00", minutes=1)
@@ -330,8 +330,8 @@ def test_the_link_can_be_sent_again_after_a_while() -> None:
     client.force_login(person("dora", confirmed=False))
     first = client.post("/account/email", {"email": DORA, "action_send": "1"}, follow=True)
     again = client.post("/account/email", {"email": DORA, "action_send": "1"}, follow=True)
-    assert f"We sent a link to {DORA}. Click it" in page(first).words
-    assert "We just sent a link" in page(again).words
+    assert f"We’re sending a link to {DORA}. Click it" in page(first).words
+    assert "You just asked for a link" in page(again).words
     assert len(mails()) == 1
 
 
