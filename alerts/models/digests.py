@@ -44,7 +44,7 @@ class Digest(models.Model):
     class Meta:
         ordering = ("-monday",)
         constraints = (
-            models.UniqueConstraint(name="alerts_digest_identity", fields=["user", "monday"]),
+            models.UniqueConstraint(name="alerts_digest_identity", fields=["user", "monday", "days"]),
             models.CheckConstraint(
                 name="alerts_digest_settled", condition=Q(state="queued") ^ Q(settled_at__isnull=False)
             ),

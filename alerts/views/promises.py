@@ -24,6 +24,7 @@ from alerts.eligibility import EMAILING_ROUTES, EmailRoute, has_route, is_on
 from alerts.labels import CheckInterval
 from alerts.models import Alert, AlertMatch
 from jobs.lib.database import fetch_tuples
+from pricing.models import Wine
 from winecellar.accounts.emails import select_outages
 
 IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
@@ -74,6 +75,7 @@ class EmailOutlook(NamedTuple):
     route: EmailRoute
     held_until: datetime | None = None
     is_delayed: bool = False  # by the email provider
+    held_wine: str = ""  # the name of that news' wine
 
     @property
     def is_emailed(self) -> bool:
@@ -125,7 +127,7 @@ def _find_interval(wanted: Collection[WantedWine]) -> CheckInterval:
 
 
 def find_outlook(user_id: int | None, *, alert_id: int | None = None) -> EmailOutlook:
-    """Returns whether, how and when a person hears of their alerts, or of one of them: 1 query.
+    """Returns whether, how and when a person hears of their alerts, or of one of them: 1 query, and 1 if news is held.
 
     It asks the conditions by which the senders select people. A visitor has the default.
     """
@@ -138,10 +140,18 @@ def find_outlook(user_id: int | None, *, alert_id: int | None = None) -> EmailOu
         alerts = alerts.filter(pk=alert_id)
 
     routes = [When(Exists(person.filter(has_route(route))), then=Value(route.value)) for route in EmailRoute]
-    holds = [_select_first_hold(rows, now) for rows in (alerts, AlertMatch.objects.filter(alert__in=alerts))]
+    matches = AlertMatch.objects.filter(alert__in=alerts)
+    holds = [_select_first_hold(rows, now) for rows in (alerts, matches)]
     outlook = person.values_list(Case(*routes), Least(*holds), Exists(select_outages()))
     route, held_until, is_delayed = outlook.using(router.db_for_read(Alert)).get()  # a replica, like the alerts
-    return EmailOutlook(EmailRoute(route), held_until, is_delayed)
+    held_wine = _name_held_wine(alerts, matches, held_until) if held_until else ""
+    return EmailOutlook(EmailRoute(route), held_until, is_delayed, held_wine)
+
+
+def _name_held_wine(alerts: QuerySet[Alert], matches: QuerySet[AlertMatch], held_until: datetime) -> str:
+    of_alerts, of_matches = (rows.filter(recheck_at=held_until).values("wine") for rows in (alerts, matches))
+    wine = Wine.objects.filter(pk__in=of_alerts.order_by().union(of_matches.order_by())).first()
+    return wine.display_name if wine else ""
 
 
 def _select_first_hold(memories: QuerySet[Any], now: datetime) -> Subquery:
@@ -160,7 +170,7 @@ def describe_promise(outlook: EmailOutlook, interval: CheckInterval) -> str:
 
 def describe_exception(outlook: EmailOutlook) -> str:
     """Says why an active alert's next email does not follow its price at once, or returns ""."""
-    hold = labels.on_hold(outlook.held_until) if outlook.held_until else ""
+    hold = labels.on_hold(outlook.held_until, outlook.held_wine) if outlook.held_until else ""
     if not settings.EMAIL_URL:
         how = labels.NO_EMAIL_SERVER
     elif outlook.is_emailed and outlook.is_delayed:

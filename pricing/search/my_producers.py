@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from functools import lru_cache
 from uuid import UUID
 
@@ -72,13 +72,16 @@ def _list_spellings(surname: str) -> tuple[str, ...]:
     return tuple(spellings - {""})
 
 
-def load_producers(user_ids: Sequence[int]) -> MyProducers:
-    """Loads those of the first of these ascending ids who own MAX_OWNED wines together, and at least one: 3 queries."""
+def load_producers(user_ids: Sequence[int], *, only_owned_by: Container[int] = ()) -> MyProducers:
+    """Loads those of the first of these ascending ids who own MAX_OWNED wines together, and at least one: 3 queries.
+
+    The alerts of the people in `only_owned_by` do not count.
+    """
     owned = callbacks.list_owned_wines(user_ids, limit=MAX_OWNED + 1)
     if len(owned) > MAX_OWNED:
         user_ids = [user_id for user_id in user_ids if user_id < owned[-1].user_id] or user_ids[:1]
         owned = [wine for wine in owned if wine.user_id <= user_ids[-1]]
-    watched = callbacks.list_watched(user_ids)
+    watched = callbacks.list_watched([user_id for user_id in user_ids if user_id not in only_owned_by])
     producers = MyProducers(user_ids)
     for wine in (*owned, *watched.wines):
         producers.add_wine(wine)

@@ -7,7 +7,7 @@ found that it fell within the week. Only wines with a search document count, so 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
@@ -160,9 +160,9 @@ def find_my_news(user_id: int | None, *, now: datetime) -> News:
     return News() if user_id is None else find_peoples_news([user_id], now=now)[user_id]
 
 
-def find_peoples_news(user_ids: Sequence[int], *, now: datetime) -> dict[int, News]:
+def find_peoples_news(user_ids: Sequence[int], *, now: datetime, only_owned_by: Container[int] = ()) -> dict[int, News]:
     """Returns the same for the first of these ascending ids, as many as `load_producers` takes: up to 4 queries."""
-    producers = load_producers(user_ids)
+    producers = load_producers(user_ids, only_owned_by=only_owned_by)
     news = {user_id: News() for user_id in producers.user_ids}
     for wine in _read_candidates(producers, MAX_NAMES, now=now):
         for user_id in producers.find_people(wine.name, wine.producer, wine.family_id):

@@ -28,7 +28,6 @@ from alerts.deliver.digest.surplus import Fenced, is_earlier_surplus, is_fresh_s
 from alerts.eligibility import (
     EmailRoute,
     gets_alert_emails,
-    gets_digests,
     gets_monday_email,
     has_route,
     is_on,
@@ -43,7 +42,7 @@ from jobs.scheduler.job import Run
 from jobs.slots import SlotOutcome
 from pricing.times import WEEK
 
-SUMMARY_HOUR, MONDAY = 8, 0
+SUMMARY_HOUR = 8
 ROWS_AT_ONCE = 2_500  # each of a chunk's alerts, notifications and wines in the news; one takes over 10 kB with offers
 CellarValue = tuple[str, Decimal, Decimal | None]  # currency, value, and value a week ago
 LoadCellarValues = Callable[..., Mapping[int, CellarValue]]  # takes user ids and `on`, a day
@@ -112,7 +111,9 @@ def _select_alerts(now: datetime) -> QuerySet[Alert]:
 
 
 def _select_notifications(slot: datetime) -> QuerySet[Notification]:
+    """Selects the news for the weekly emails. What waits for a daily summary comes at that summary's own hour."""
     reported = Notification.objects.filter(report_after=None, created_at__lt=slot)
+    reported = reported.exclude(state=COLLECTED, alert__user__email_preference__frequency=EmailRoute.DAILY.value)
     return reported.filter(Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED))
 
 
@@ -165,8 +166,8 @@ def _create_digests(
 def run_daily(run: Run) -> None:
     """Creates the summaries of people who get them daily, at the first run from 8 AM of their day. Runs each hour.
 
-    Their own time zones decide which day it is. On Mondays the weekly digest has the alerts of those who get it.
-    People who have changed to immediate emails get a last summary, if news was still waiting for one.
+    Their own time zones decide which day it is. People who have changed to immediate emails get a last summary, if
+    news was still waiting for one.
     """
     with_news = get_user_model().objects.filter(pk__in=_select_waiting(timezone.now()).values("alert__user"))
     daily = with_news.filter(has_route(EmailRoute.DAILY) | has_route(EmailRoute.IMMEDIATE))
@@ -182,9 +183,8 @@ def run_daily(run: Run) -> None:
     created = 0
     for day, due in zones.items():
         people = daily.filter(time_zone__in=due).order_by("pk")
-        if day.weekday() == MONDAY:
-            people = people.exclude(gets_digests())
-        settle_surplus(Notification.objects.filter(alert__user__in=people.exclude(digests__monday=day)), run.fenced)
+        without_summary = people.exclude(pk__in=_select_readers_of(day))
+        settle_surplus(Notification.objects.filter(alert__user__in=without_summary), run.fenced)
         left = list(people.values_list("pk", flat=True))
         while left:
             chunk = _shorten(
@@ -198,7 +198,7 @@ def run_daily(run: Run) -> None:
 
 def create_summaries(user_ids: list[int], *, day: date, now: datetime) -> int:
     """Creates a summary for each of these people with alerts that wait for one. Returns their number."""
-    known = Digest.objects.filter(user__in=user_ids, monday=day).values_list("user_id", flat=True)
+    known = _select_readers_of(day).filter(user__in=user_ids)
     waiting = _select_waiting(now).filter(alert__user__in=set(user_ids) - set(known))
     digests = Digest.objects.bulk_create(
         Digest(user_id=pk, monday=day, days=1, facts=content.to_json(fired.add_to(content.Week())), created_at=now)
@@ -206,6 +206,11 @@ def create_summaries(user_ids: list[int], *, day: date, now: datetime) -> int:
     )
     _publish_commands(digests)
     return len(digests)
+
+
+def _select_readers_of(day: date) -> QuerySet[Digest, int]:
+    """Selects the IDs of the people who have this day's summary."""
+    return Digest.objects.filter(monday=day, days=1).values_list("user_id", flat=True)
 
 
 def _select_waiting(now: datetime) -> QuerySet[Notification]:

@@ -12,6 +12,7 @@ from django.conf import settings
 from django.contrib.auth import get_user_model
 
 from alerts.deliver.digest.content import NewsLine, Week
+from alerts.deliver.digest.parts import find_wanted_parts
 from alerts.labels import describe_shop, name_with_size
 from pricing.constants import PRICE_CURRENCY
 from pricing.countries import country_of_zone, currency_of_country, delivery_country
@@ -27,13 +28,14 @@ CANDIDATES = 48  # of each kind: some offers do not count for a reader, and some
 
 
 def find_own_news(user_ids: Sequence[int], *, max_wines: int, slot: datetime) -> dict[int, News]:
-    """Returns the news of their producers for the first of these ascending ids: up to 4 queries.
+    """Returns the news of their producers for the first of these ascending ids: up to 5 queries.
 
-    Takes as many people as have `max_wines` together, and at least one.
+    Takes as many people as have `max_wines` together, and at least one. Alerts whose emails are off do not count.
     """
+    unsubscribed = {user_id for user_id, parts in find_wanted_parts(user_ids).items() if not parts.has_alerts}
     own: dict[int, News] = {}
     wine_ids: set[str] = set()
-    for user_id, found in find_peoples_news(user_ids, now=slot).items():
+    for user_id, found in find_peoples_news(user_ids, now=slot, only_owned_by=unsubscribed).items():
         news = News(found.new[:CANDIDATES], found.reduced[:CANDIDATES])
         wine_ids.update(news.new, news.reduced)
         if own and len(wine_ids) > max_wines:

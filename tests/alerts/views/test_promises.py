@@ -88,7 +88,7 @@ def test_collected_news_is_promised_for_a_summary_only_while_one_will_come(alice
 def test_no_page_says_sent_while_no_email_leaves(alice, sign):
     alert("150")
     now = timezone.now()
-    assert "sent you a link" in words(Client().post("/new-password", {"email": "x@cellar.example"}, follow=True))
+    assert "sending you a link" in words(Client().post("/new-password", {"email": "x@cellar.example"}, follow=True))
     if sign == "breaker":
         Breaker.objects.create(name="mail", opened_at=now, probe_at=now)
     else:
@@ -239,6 +239,7 @@ def test_news_on_hold_stays_so_when_its_alert_is_converted(alice, settings):
     assert emailed() == []
     assert Alert.objects.get().recheck_at == due_at
     assert "on hold until" in words(alice.get(f"/alerts/{watched.pk}"))
+    assert f"because we notified you of {watched.wine.display_name} recently" in words(alice.get("/alerts"))
 
 
 @pytest.mark.parametrize(

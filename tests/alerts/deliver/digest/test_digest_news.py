@@ -11,6 +11,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.deliver.digest import content, generate
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
 from alerts.models import Digest, DigestWeek
 from jobs.worker.process.draining import drain
 from pricing.models import AnyOffer, ExchangeRate, Merchant, Wine
@@ -173,3 +174,15 @@ def test_a_chunk_is_limited_by_its_bottles_and_its_wines_in_the_news(monkeypatch
     done = []
     assert make_now(progress=lambda people, *_, **__: done.append(people)) == 3
     assert done == [2, 3]
+
+
+@pytest.mark.parametrize(
+    ("is_unsubscribed", "has_bottle", "emails"), [(False, False, 1), (True, False, 0), (True, True, 1)]
+)
+def test_an_alert_makes_a_producer_mine_only_while_its_emails_are_on(is_unsubscribed, has_bottle, emails):
+    alert("20", wine=wine("9", name="Les Clos", producer="Raveneau"))
+    if has_bottle:
+        own()
+    if is_unsubscribed:
+        unsubscribe(UnsubscribeRequest(Scope.ALERTS, person().pk), now=timezone.now())
+    assert make_now() == emails

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from datetime import UTC, date, datetime, timedelta
+from decimal import Decimal
 from typing import Any
 
 import pytest
@@ -123,8 +124,8 @@ def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: py
 @pytest.mark.parametrize(
     ("zone", "offset"), [("Pacific/Auckland", 13), ("Asia/Tokyo", 9), ("UTC", 0), ("Pacific/Honolulu", -10)]
 )
-def test_mondays_are_those_of_the_persons_time_zone(zone: str, offset: int) -> None:
-    """On Mondays the weekly digest has the alerts. Their Tuesday is a Monday in UTC, or the other way round."""
+def test_days_are_those_of_the_persons_time_zone(zone: str, offset: int) -> None:
+    """Their Tuesday is a Monday in UTC, or the other way round."""
     subscriber(zone=zone)
     got = {}
     for day in range(4):  # from Saturday to Tuesday
@@ -132,7 +133,7 @@ def test_mondays_are_those_of_the_persons_time_zone(zone: str, offset: int) -> N
         collect(number=str(day))
         local = (FRIDAY + timedelta(days=day + 1)).replace(hour=8)
         got[f"{local:%A}"] = len(run_daily(local - timedelta(hours=offset)))
-    assert got == {"Saturday": 1, "Sunday": 1, "Monday": 0, "Tuesday": 1}
+    assert got == {"Saturday": 1, "Sunday": 1, "Monday": 1, "Tuesday": 1}
     assert Digest.objects.latest("pk").monday == date(2026, 3, 17)
 
 
@@ -255,3 +256,23 @@ def test_a_summary_says_why_an_alert_without_a_price_reports_a_wine() -> None:
     drain()
     (summary,) = mail.outbox
     assert "25% below its usual price\n  Usually $200.00; this is the lowest price we’ve seen\n" in summary.body
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("zone", "offset"), [("America/New_York", -4), ("Australia/Sydney", 11)])
+def test_the_daily_summary_comes_at_its_hour_on_mondays_beside_the_weekly_one(zone: str, offset: int) -> None:
+    user = subscriber(zone=zone)
+    alert("160.00")
+    collect()
+    Notification.objects.update(created_at=SLOT - timedelta(days=1))
+
+    def send_weekly() -> None:
+        assert make(lambda *_, **__: {user.pk: ("USD", Decimal(200), Decimal(100))}) == 1
+        drain()
+
+    if offset < 0:
+        send_weekly()
+    assert run_daily(SLOT - timedelta(hours=offset)) == ["Ch. Montrose 2016 is at your price"]
+    if offset > 0:
+        send_weekly()
+    assert sorted(Digest.objects.values_list("days", "state")) == [(1, "sent"), (7, "sent")]
