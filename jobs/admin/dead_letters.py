@@ -399,6 +399,11 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
     return redirect("admin:jobs_deadletter_changelist")
 
 
+def _find_stop_note(run: Redrive) -> str:
+    stops = AuditEntry.objects.filter(action="stop", details__redrive=run.pk)
+    return stops.values_list("note", flat=True).first() or ""
+
+
 def _find_failed_command(run: Redrive) -> DeadLetter | None:
     """Returns the dead letter that holds a redrive up. Once that is discarded, the queue continues the redrive."""
     return select_dead_letters(Work.of_command(redrive_command(run.pk))).exclude(waits_from=None).first()
@@ -428,6 +433,8 @@ class RedriveAdmin(QueueAdmin):
             f"Redrive {run.pk}",
             run=run,
             by=self.by_name(run),
+            stopped_by=selectors.username(run.stop_asked_by) if run.stop_asked_by else "",
+            stop_note=_find_stop_note(run) if run.stop_asked_by else "",
             failed_command=None if run.ended_at else _find_failed_command(run),
             no_worker=not run.ended_at and not Process.is_worker_running(database.now()),
             stop_percentage=f"{run.stop_share:.0%}",

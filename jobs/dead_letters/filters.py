@@ -76,7 +76,7 @@ class Selection:
             if not text:
                 continue
             try:
-                filters[field.name] = _PARSERS.get(field.name, str)(text)
+                filters[field.name] = _PARSERS.get(field.name, _parse_text)(text)
             except ValueError as error:
                 raise ValueError(f"{field.name}: {text[:60]!r} is not valid. {error}") from error
         return cls(**filters)
@@ -148,6 +148,12 @@ def parse_time(text: str) -> datetime:
     if value is None:
         raise ValueError("Give the time with its time zone, for example 2026-03-14T09:00Z.")
     return value
+
+
+def _parse_text(text: str) -> str:
+    if "\x00" in text:
+        raise ValueError("Remove the NUL character.")
+    return text
 
 
 _PARSERS: dict[str, Any] = {

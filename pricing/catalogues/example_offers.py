@@ -71,7 +71,8 @@ def describe_answers(question: UnitQuestion, interpreter: RowInterpreter, now: d
 
 
 def show(example: Mapping[str, Any]) -> ShownOffer:
-    size = labels.EXAMPLE_NOT_STATED
+    missing = labels.EXAMPLE_NOT_STATED if example["bottle_price"] else labels.EXAMPLE_NOT_READ
+    size = missing
     if example["size_ml"]:
         size = format_volume(example["size_ml"])
     if (example["bottles"] or 1) > 1:
@@ -83,7 +84,7 @@ def show(example: Mapping[str, Any]) -> ShownOffer:
     elif example["bottle_price"]:
         price = example["bottle_price"]
 
-    vintage = example["vintage"] or labels.EXAMPLE_NOT_STATED
+    vintage = example["vintage"] or missing
     return ShownOffer(example["line"], example["wine"], vintage, size, price, example["note"])
 
 

@@ -16,6 +16,7 @@ from django.utils import timezone
 
 from jobs.dead_letters import redrive
 from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.selectors import username
 from jobs.dead_letters.services import ACTIONS
 from jobs.hooks import ReadaptError
 from jobs.incidents.emails import compose_email
@@ -639,6 +640,12 @@ def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) 
     assert "Stop redrive" not in text(dora, f"/admin/jobs/redrive/{run.pk}/change/")
     assert dora.post(f"/admin/jobs/redrive/{run.pk}/stop/").status_code == 403
     assert "The redrive is stopping" in client.post(f"/admin/jobs/redrive/{run.pk}/stop/", follow=True).content.decode()
+    stop = AuditEntry.objects.get(action="stop")
+    assert (
+        f"{username(stop.by)} asked to stop it: “{stop.note}”"
+        in client.get(f"/admin/jobs/redrive/{run.pk}/change/").text
+    )
+    assert client.get("/admin/jobs/deadletter/decide/comment/?origin=a%00").status_code in (302, 400)
     assert "has already ended" in client.post(f"/admin/jobs/redrive/{run.pk}/stop/", follow=True).content.decode()
     assert decide(client, "redrive", subscription="search-index").status_code == 200
     assert Redrive.objects.count() == 1, "the second click finds nothing that waits"
