@@ -78,7 +78,7 @@ def test_a_refund_before_the_emails_about_the_sale_takes_their_place(provider: P
         "Cancelled, please don’t ship",
         "Your refund",
     ]
-    check_books(provider, bottles={purchase.item_id: 12})
+    check_books(provider, bottles={purchase.item_id: 3})
 
 
 def test_a_refund_during_the_banks_inquiry_ends_the_hold_as_a_cancellation(provider: PaymentServer) -> None:
