@@ -9,6 +9,7 @@ REPLACE = f"ALTER TABLE alerts_digest DROP CONSTRAINT {NAME}, ADD CONSTRAINT {NA
 class Migration(migrations.Migration):
     dependencies = [("alerts", "0042_daily_summary_index")]
 
+    # squawk: ban-drop-constraint: a wider one replaces it. 0.15.0 looks for a summary before it adds one.
     operations = [
         migrations.RunSQL(
             f"{REPLACE} USING INDEX alerts_digest_of_day",

@@ -93,6 +93,7 @@ def offers_undo(purchase: Purchase) -> bool:
 def _select_arrived(purchase: Purchase) -> QuerySet[Bottle]:
     """Selects the rows of an arrival: several if some bottles were moved, and none if the buyer has deleted them."""
     assert purchase.buyer_id is not None
+    assert purchase.arrived_at is not None
     return Bottle.objects.filter(cellar=cellar_id_of(purchase.buyer_id), created_at=purchase.arrived_at)
 
 

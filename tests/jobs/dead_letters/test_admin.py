@@ -645,7 +645,6 @@ def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) 
         f"{username(stop.by)} asked to stop it: “{stop.note}”"
         in client.get(f"/admin/jobs/redrive/{run.pk}/change/").text
     )
-    assert client.get("/admin/jobs/deadletter/decide/comment/?origin=a%00").status_code in (302, 400)
     assert "has already ended" in client.post(f"/admin/jobs/redrive/{run.pk}/stop/", follow=True).content.decode()
     assert decide(client, "redrive", subscription="search-index").status_code == 200
     assert Redrive.objects.count() == 1, "the second click finds nothing that waits"

@@ -95,6 +95,7 @@ def test_a_selection_round_trips_through_a_query_string() -> None:
     [
         {"ids": "1,x"},
         {"ids": "-1"},
+        {"origin": "a\x00"},
         {"since": "yesterday"},
         {"until": "2026-01-01T00:00"},
         {"up_to": "9" * 30},

@@ -124,7 +124,7 @@ def test_canceling_twice_says_the_same_and_has_a_rate(provider: PaymentServer, c
     work()
     client.force_login(user)
     answers = [client.post(f"/purchases/{purchase.pk}/cancel", follow=True) for _ in range(7)]
-    assert all("We have asked the shop to cancel" in answer.text for answer in answers[:6])
+    assert all("You asked to cancel this order." in answer.text for answer in answers[:6])
     assert answers[6].status_code == 429
 
 

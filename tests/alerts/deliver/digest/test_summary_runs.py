@@ -76,12 +76,12 @@ def chunks(monkeypatch: pytest.MonkeyPatch) -> list[list[int]]:
     return loaded
 
 
-def add_people(*counts: int, notifications: int = 0) -> None:
+def add_people(*counts: int, notifications: int = 0, frequency: str = "daily") -> None:
     """Adds people with so many alerts, and so many notifications for each."""
     for number in range(max(counts)):
         fell(str(number))
     for position, count in enumerate(counts):
-        subscriber(name=f"p{position}")
+        subscriber(frequency, name=f"p{position}")
         for number in range(count):
             met = watcher(f"p{position}", str(number), target="170.00")
             Notification.objects.bulk_create(
@@ -105,9 +105,11 @@ def test_a_weekly_chunk_is_limited_by_its_alerts_and_its_people(settings, people
     assert [digest.facts["drop_count"] for digest in Digest.objects.order_by("user")] == [2, 2, 1, 6, 3, 1]
 
 
-@pytest.mark.parametrize("job", [make, lambda: generate.run_daily(DailyRun(FRIDAY + 8 * HOUR))], ids=["week", "day"])
-def test_a_chunk_is_limited_by_its_notifications(chunks, job) -> None:
-    add_people(1, 1, 1, notifications=2)
+@pytest.mark.parametrize(
+    ("frequency", "job"), [("weekly", make), ("daily", lambda: generate.run_daily(DailyRun(FRIDAY + 8 * HOUR)))]
+)
+def test_a_chunk_is_limited_by_its_notifications(chunks, frequency, job) -> None:
+    add_people(1, 1, 1, notifications=2, frequency=frequency)
     job()
     assert chunks == [[2, 2], [2]]
 
