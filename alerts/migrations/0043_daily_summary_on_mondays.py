@@ -2,6 +2,7 @@
 
 from django.db import migrations, models
 
+# squawk: ban-drop-constraint: a wider one replaces it. 0.15.0 looks for a summary before it adds one.
 NAME = "alerts_digest_identity"
 REPLACE = f"ALTER TABLE alerts_digest DROP CONSTRAINT {NAME}, ADD CONSTRAINT {NAME} UNIQUE"
 
@@ -9,7 +10,6 @@ REPLACE = f"ALTER TABLE alerts_digest DROP CONSTRAINT {NAME}, ADD CONSTRAINT {NA
 class Migration(migrations.Migration):
     dependencies = [("alerts", "0042_daily_summary_index")]
 
-    # squawk: ban-drop-constraint: a wider one replaces it. 0.15.0 looks for a summary before it adds one.
     operations = [
         migrations.RunSQL(
             f"{REPLACE} USING INDEX alerts_digest_of_day",
