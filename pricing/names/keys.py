@@ -10,7 +10,7 @@ from pricing.names.vocabulary import DATA, WordKind, read_terms, spell, spell_wo
 from pricing.names.wine_names import WineName
 
 # Raise it when the same name gets other keys, or another wine. Changes of the data files count by themselves.
-RULES = 7
+RULES = 8
 PREFIX = 4  # letters of each word, so that most misspellings have the same key
 MAX_WORDS = 4  # of a name that is also found without one of them
 # How many wines of one key are compared. The largest producers have about a hundred wines a year.

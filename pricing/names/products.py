@@ -22,6 +22,9 @@ _MIXED = re.compile(
     r"|mystery|combo|gemischt\w*|probier\w+|kennenlern\w*|\w*paket|\w*pakket|decouverte|panache\w*|degusta\w+|mist[aoe]"
     r"|mixt[aoe]|surtid[ao]|variad[ao]|gemengd\w*|proef\w+|bland(?:ad|et|lada|ede)\w*|sma[gk]e?(?:kasse|lada)|je\s+[0-9])\b"
 )
+# These only look mixed: a field blend is one wine, and “deg 03/25” is the month of a Champagne's disgorgement.
+_FIELD_BLEND = re.compile(r"\b(?:gemischte[rn]?\s+satz|mixed\s+blacks)\b")
+_DISGORGED = re.compile(r"\b(?:deg|degorg\w+|disg\w*|sbocc\w*)\W+[0-9/]+")
 # These also occur in the names of wines, so they only keep a case from adding a wine.
 _SEVERAL = re.compile(
     r"\b(?:collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
@@ -67,9 +70,10 @@ _SUBSCRIPTION = re.compile(
 
 def is_mixed_case(listed: ListingDetails) -> bool:
     """Returns whether a pack says that it has several wines or vintages."""
-    title = fold(listed.title)
+    title = _DISGORGED.sub("", fold(listed.title))
     has_several_years = len({year[1] for year in find_years(title)}) > 1 or bool(SEVERAL_YEARS.search(title))
-    return has_several_years or bool(_MIXED.search(f"{title}, {fold(listed.category.partition(',')[0])}"))
+    with_type = f"{title}, {fold(listed.category.partition(',')[0])}"
+    return has_several_years or bool(_MIXED.search(_FIELD_BLEND.sub("", with_type)))
 
 
 def names_one_wine(listed: ListingDetails, described: Description) -> bool:

@@ -8,7 +8,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import pairwise
 from typing import NamedTuple
@@ -63,6 +63,7 @@ class WineName(NamedTuple):
     places: Words  # in the title, without those that contain another one
     origins: Words  # the same, with the category's
     producer_places: Words  # Sicily for Vega Sicilia
+    leading_place: str  # begins the producer's name, or else the title, and may be part of a brand: “Oakville Ranch”
     grapes: Words
     tiers: Words
     classes: Words
@@ -98,6 +99,7 @@ class _Producer(NamedTuple):
     given_names: Words
     estates: Words
     places: Words
+    leading_place: str
     spellings: Words
 
 
@@ -143,6 +145,7 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
         places=places,
         origins=origins,
         producer_places=maker.places,
+        leading_place=maker.leading_place if maker.words else _find_leading_place(name, parts),
         grapes=values(*GRAPES),
         tiers=values(WordKind.TIER),
         classes=values(WordKind.CLASS) | {"grand cru" for place in places if PLACES[place].kind == "cru"},
@@ -165,6 +168,15 @@ def _put_estate_first(producer: str) -> str:
     if ending is None or ending is parts[0] or ending.kind is not WordKind.ESTATE:
         return ""
     return " ".join((*WORD.findall(producer[ending.start :]), producer[: ending.start].rstrip(" ,([-–/")))
+
+
+def _find_leading_place(text: str, parts: Sequence[Part]) -> str:
+    """Returns the place that a text begins with, if a word follows at once. “Champagne Krug” only names its style."""
+    match parts:
+        case [place, word, *_] if place.kind is WordKind.PLACE and word.is_word:
+            is_apart = PLACES[place.value].style or _SEPARATOR.search(text, place.end, word.start)
+            return "" if is_apart else place.value
+    return ""
 
 
 def _spell_keeping_phrases(text: str, parts: Iterable[Part]) -> Iterator[str]:
@@ -250,6 +262,7 @@ def _read_producer(producer: str) -> _Producer:
         given_names=values(WordKind.GIVEN_NAME),
         estates=values(WordKind.ESTATE),
         places=values(WordKind.PLACE),
+        leading_place=_find_leading_place(producer, parts),
         spellings=frozenset((*spell_words(producer), *(part.value for part in parts))),
     )
 

@@ -149,3 +149,25 @@ def test_one_of_a_producers_two_names_may_be_that_of_a_place():
     sell("a", {"Bolgheri Merlot 2016 | Bolgheri": 80})
     bottle = typed("Bolgheri (Aldaro) Merlot", producer="Bolgheri (Aldaro)")
     assert state(bottle) == (None, Wine.objects.get())
+
+
+def test_a_brand_with_a_place_is_parted_from_another_producers_listings_and_bottles():
+    brand, other, older = "Oakville Ranch 2014", "Hollin Ranch 2014", "Hollin Ranch 2011"
+    sell("a", {brand: 142})
+    sell("c", {f"{older} | Hollin Marten": 95})
+    same_year, other_year = (typed("Hollin Ranch", producer="Hollin Marten", vintage=year) for year in (2014, 2009))
+    assert (state(same_year)[0], len(families())) == (None, 2)
+
+    matched_earlier("b", other, 90, to=brand)
+    Listing.objects.filter(title=other).update(producer="Hollin Marten")
+    wine_of(brand).aliases.filter(title=other).update(producer="Hollin Marten")
+    Wine.objects.update(family_id=wine_of(brand).family_id)
+    Bottle.objects.update(family_id=wine_of(brand).family_id)
+    Bottle.objects.filter(pk=same_year.pk).update(wine=wine_of(brand), linked_by=MatchedBy.NAME)
+    ask(80, brand, any_vintage=True)
+
+    assert upgrade() == []
+    assert (offers(brand), offers(other)) == ([(142, "")], [(90, "")])
+    assert wine_of(older).family_id == wine_of(other).family_id != wine_of(brand).family_id
+    assert (state(same_year)[0], state(other_year)[0]) == (wine_of(other), None)
+    assert other_year.family_id == wine_of(other).family_id
