@@ -35,11 +35,13 @@ class SheetChoice(NamedTuple):
     """All columns of a sheet; only those with Evidence.CHOICE were chosen.
 
     `answer` is what the person has now said to “bottle or case?”, or "". Prices of the `open_kinds` need one.
+    `stock_words` are their answers for the merchant's own words.
     """
 
     columns: Sequence[Column]
     answer: str
     open_kinds: Collection[str]
+    stock_words: Mapping[str, str]
 
 
 Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
@@ -155,6 +157,9 @@ def update_settings(stored: CatalogueSettings, choices: Choices, sheets: Sequenc
             new_answers[name] = SheetAnswers(unanswered=unanswered)
         elif unit := choice.answer or earlier.unit:
             new_answers[name] = SheetAnswers(unit=unit)
+        earlier_words = answers.get(name, {}).get("stock_words", {}) if name in chosen else {}
+        if words := {**earlier_words, **choice.stock_words}:
+            new_answers.setdefault(name, {})["stock_words"] = words
 
     stored.chosen_columns, stored.sheet_answers = new_chosen, new_answers
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}

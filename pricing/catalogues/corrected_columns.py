@@ -74,8 +74,16 @@ def _choices(file: CatalogueFile) -> tuple[Any, ...]:
 def _differs(sheet: Mapping[str, Any], before: Mapping[str, Any]) -> bool:
     if sheet["skipped"] or before.get("unit_answer", "") not in ("", sheet["unit_answer"]):
         return True
+    words_before = _stock_answers(before)
+    if any(words_before.get(key, answer) != answer for key, answer in _stock_answers(sheet).items()):
+        return True
     kinds_before = dict(_kinds(before))
     return any(kinds_before.get(key, kind) != kind for key, kind in _kinds(sheet))
+
+
+def _stock_answers(sheet: Mapping[str, Any]) -> dict[str, str]:
+    question = sheet.get("stock_question") or {"words": []}
+    return {word["key"]: word["answer"] for word in question["words"] if word["answer"]}
 
 
 def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

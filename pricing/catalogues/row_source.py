@@ -39,7 +39,8 @@ from pricing.tables.text_stream import open_texts
 from pricing.tables.workbooks.worded_numbers import as_shown
 
 MAX_QUESTIONS = 5  # in the reason for a refusal; the report has all
-OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us", "is_preview")  # of FileSettings, not stored in "file"
+# The fields of FileSettings that are not stored in "file".
+OTHER_SETTINGS = ("shop", "merchant_tax", "is_written_by_us", "is_preview", "has_only_wines")
 
 
 class FileRefusedError(Exception):
@@ -93,6 +94,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
         "chosen_columns": chosen,
         "sheet_answers": answers,
         "merchant_tax": stored.merchant.tax,
+        "has_only_wines": stored.has_only_wines,
         "absent": stored.absent,
         "smallest_share": stored.smallest_share,
         "short_files": stored.short_files,
@@ -145,6 +147,7 @@ class CatalogueReader:
             merchant_tax=file.settings.get("merchant_tax", TAX_UNKNOWN),
             is_written_by_us=_is_from_pages(file),
             is_preview=is_preview,
+            has_only_wines=file.settings.get("has_only_wines", False),
         )
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []

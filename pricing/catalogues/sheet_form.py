@@ -9,15 +9,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 from typing import Any, NamedTuple
+from zlib import crc32
 
 from django import forms
 from django.core.paginator import Paginator
-from django.forms.boundfield import BoundWidget
+from django.forms.boundfield import BoundField, BoundWidget
 
 from pricing import labels
 from pricing.catalogues import example_offers, sheet_summaries
 from pricing.catalogues.column_choices import SheetChoice
-from pricing.catalogues.readers.columns.kinds import IDENTIFYING, LABELS, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
+from pricing.catalogues.readers.columns.kinds import (
+    IDENTIFYING,
+    LABELS,
+    PRICE_KINDS,
+    PRODUCER_KINDS,
+    SEVERAL_KINDS,
+    STOCK_KINDS,
+)
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.column_choice import ColumnChoiceForm, field_name
@@ -47,6 +55,7 @@ class SheetForm(ColumnChoiceForm):
 
     No open question has an answer selected, since a wrong one gives false prices. The field `unit` answers the
     `unit_question`, and shows the `saved_answer`. The field `verdict` says whether a sheet in question is imported.
+    Each word of the `stock_question` has a field too.
     """
 
     def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
@@ -71,6 +80,13 @@ class SheetForm(ColumnChoiceForm):
         self.fields["unit"] = forms.ChoiceField(
             choices=list(UNIT_LABELS.items()), widget=forms.RadioSelect, initial=self.saved_answer, required=False
         )
+        self.stock_question: Mapping[str, Any] = sheet.get("stock_question") or {}
+        self._stock_words = {_name_word_field(word): word for word in self.stock_question.get("words", ())}
+        for name, word in self._stock_words.items():
+            choices = [("", labels.CHOOSE), *labels.STOCK_ANSWERS.items()]
+            self.fields[name] = forms.ChoiceField(
+                label=word["example"], choices=choices, initial=word["answer"], required=False
+            )
         shown = [column for column in columns if field_name(column) in self.fields]
         self.open_columns = [column for column in shown if _is_in_question(sheet["columns"][column.place])]
         for column in self.open_columns:
@@ -103,11 +119,14 @@ class SheetForm(ColumnChoiceForm):
         return "is_read" not in self.fields or bool(self["is_read"].value())
 
     def questions(self) -> list[str]:
-        """Returns the sheet's questions, except the one that has its own buttons."""
-        questions: list[str] = self.sheet["questions"][:MAX_COLUMNS_ON_PAGE]
-        if self.unit_question:
-            return [text for text in questions if not text.startswith(self.unit_question["text"])]
-        return questions
+        """Returns the sheet's questions, except those that have their own fields."""
+        with_fields = tuple(question["text"] for question in (self.unit_question, self.stock_question) if question)
+        return [text for text in self.sheet["questions"][:MAX_COLUMNS_ON_PAGE] if not text.startswith(with_fields)]
+
+    def stock_lines(self) -> Iterator[tuple[BoundField, Mapping[str, Any]]]:
+        """Yields the select for each of the merchant's words for its stock, with that word."""
+        for name, word in self._stock_words.items():
+            yield self[name], word
 
     def unit_answers(self) -> Iterator[UnitAnswer]:
         offers = self.unit_question["offers"] if self.unit_question else {}
@@ -126,7 +145,11 @@ class SheetForm(ColumnChoiceForm):
             columns = _change_kind(columns, ColumnKind.BOTTLE_PRICE, ColumnKind.PRICE)
         elif _has_bottle_price(columns) and not _has_bottle_price(self.all_columns):
             answer = PER_BOTTLE  # the person has said the same by changing the column
-        return SheetChoice(columns, answer, self.open_kinds)
+        return SheetChoice(columns, answer, self.open_kinds, self._read_stock_answers())
+
+    def _read_stock_answers(self) -> dict[str, str]:
+        sent = self.cleaned_data if self.is_bound else {}
+        return {word["key"]: sent[name] for name, word in self._stock_words.items() if sent.get(name)}
 
     def lacks_answer(self) -> bool:
         """Returns whether the form has a price that needs an answer, and does not say what that is for."""
@@ -153,6 +176,10 @@ class SheetForm(ColumnChoiceForm):
             return
         super().clean()
         kinds = {column.kind for column in columns}
+        if self.stock_question.get("is_required") and not kinds.isdisjoint(STOCK_KINDS):
+            for name, word in self._stock_words.items():
+                if not (self.cleaned_data.get(name) or word["answer"]):
+                    self.add_error(name, labels.CHOOSE_ANSWER)
         if kinds.isdisjoint(IDENTIFYING):
             self.add_error(None, "Choose the column with the wine name.")
         if kinds.isdisjoint(PRICE_KINDS):
@@ -168,6 +195,11 @@ class SheetForm(ColumnChoiceForm):
         kinds = {column.kind for column in self._list_columns() or ()}
         price_kind = next((kind for kind in PRICE_KINDS if kind in kinds), ColumnKind.PRICE)
         return price_kind in (*self.open_kinds, KIND_OF_ANSWER[answer])
+
+
+def _name_word_field(word: Mapping[str, Any]) -> str:
+    """Names a field after its word, so that an older page cannot answer for another one."""
+    return f"stock_{crc32(word['key'].encode()):08x}"
 
 
 def _list_kinds(sheet: StoredSheet) -> list[Kind]:

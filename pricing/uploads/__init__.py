@@ -7,4 +7,6 @@ forms       the upload, and the questions of a preview
 services    stores, answers, publishes and discards a draft
 previews    reads a draft with its answers; a worker does that for a long one
 selectors   what a merchant's page says of its last list
+
+unmatched_rows.py asks the matcher why a row gets no wine, and lets an operator say that it is one.
 """

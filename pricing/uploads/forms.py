@@ -122,6 +122,11 @@ class PriceQuestionsForm(forms.Form):
         if ends_missing_rows and (stored.short_files or lacks_many_rows(result, stored)):
             self._ask("short_files", labels.WHOLE_OR_PART, stored.ShortFiles.choices, stored.short_files)
             self.fields["short_files"].help_text = labels.WHOLE_HELP
+        has_unknown_products = any(each["reason"] == labels.NO_SIGN_OF_WINE for each in result.without_offer)
+        if has_unknown_products or stored.has_only_wines:
+            self.fields["has_only_wines"] = forms.BooleanField(
+                label=labels.ONLY_WINES, required=False, initial=stored.has_only_wines
+            )
 
     def _ask(self, name: str, question: str, choices: Any, answer: str) -> None:
         widget = forms.Select if name == "currency" else forms.RadioSelect
@@ -130,7 +135,7 @@ class PriceQuestionsForm(forms.Form):
         )
 
     def is_open(self) -> bool:
-        return not all(field.initial for field in self.fields.values())
+        return not all(field.initial for field in self.fields.values() if field.required)
 
 
 def lacks_many_rows(result: DraftResult, stored: CatalogueSettings) -> bool:
@@ -174,7 +179,7 @@ class PreviewForms:
 
     def has_questions(self) -> bool:
         """Returns whether a question is open, or has been put off."""
-        return self.is_open() or any(form.unit_question for form in self.sheets)
+        return self.is_open() or any(form.unit_question or form.stock_question.get("is_open") for form in self.sheets)
 
     def asked(self) -> dict[str, Mapping[str, str]]:
         return {**self._asked, **{form.sheet["name"]: form.asked for form in self.sheets}}
@@ -190,4 +195,6 @@ class PreviewForms:
 
 
 def _has_open_question(sheet: StoredSheet) -> bool:
+    if (sheet.get("stock_question") or {}).get("is_required"):
+        return True
     return sheet["waits"] or sheet["is_in_question"] or any(column["question"] for column in sheet["columns"])

@@ -1,6 +1,6 @@
 """Has the texts of the pages for uploading a price list."""
 
-from pricing.labels import BOTTLE_OR_WHOLE_CASE
+from pricing.labels import BOTTLE_OR_WHOLE_CASE, MAYBE_NOT_A_WINE, NOT_A_WINE
 
 FILE_HELP = "A workbook (.xlsx, .xls or .ods) or a CSV file, as the merchant has sent it."
 NAME_HELP = "People see this name beside its prices."
@@ -18,6 +18,7 @@ WHICH_DECIMAL_SIGN = "How are the prices written?"
 DECIMAL_SIGN_HELP = "The file has {cells}."
 WHOLE_OR_PART = "If a file lacks many wines of the last one, what is it?"
 WHOLE_HELP = "Offers that a whole list has ended return only with a file that has them."
+ONLY_WINES = "This merchant’s lists have only wines"
 ANSWERS_MISSING = "Nothing was published. Please answer the questions below."
 NO_SHEET = "Nothing was published. Choose at least one sheet to import."
 
@@ -40,11 +41,20 @@ IS_WHOLE_SAVED = "The offers that the file lacks stay offline."
 HEADINGS = {"cheaper": "Cheaper", "dearer": "Dearer", "new": "New", "gone": "Gone"}
 UNREADABLE_ROW = "We cannot read the row."
 PRICE_HELD = "The price looks wrong, so it waits for your review."
-NOT_LISTED = "This is not a wine that we list."
+SET_ASIDE = "An operator has set this row aside."
+NO_SIGN_OF_WINE = "We cannot tell whether this is a wine."
+OTHER_PRODUCT = "Its name, category or size suggests another product than wine."
+UNCLEAR_STOCK = "We cannot tell whether it is in stock."
 NOT_ON_SALE = "It is sold out or has no price, or its offer was ended."
 NOT_MATCHED = "We are not sure which wine this is."
+IS_WINE_SAVED = "“{name}” now counts as a wine."
+STILL_NO_WINE = "“{name}” still gets no offer. {reason}"
+ROW_GONE = "The merchant’s list no longer has that row."
 
 
 def reword(reason: str) -> str:
-    """Returns why a row has no offer, without the way to the admin that a merchant's report needs."""
+    """Returns why a row has no offer, for an operator: without advice to the merchant, and as sure as we are."""
+    if reason.startswith("The availability is unclear"):
+        return UNCLEAR_STOCK
+    reason = reason.replace(NOT_A_WINE, OTHER_PRODUCT).replace(MAYBE_NOT_A_WINE, NO_SIGN_OF_WINE)
     return reason.replace(BOTTLE_OR_WHOLE_CASE, "The price may be for one bottle or for the case.")

@@ -11,6 +11,7 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import asdict, dataclass, field
 from datetime import timedelta
+from itertools import islice
 from tempfile import SpooledTemporaryFile
 from typing import Any
 
@@ -21,27 +22,34 @@ from django.utils import timezone
 from jobs.failed_work import FailedWork, Work, find_failure
 from jobs.tasks import task_options
 from jobs.tasks.api import task
+from pricing import labels as pricing_labels
 from pricing.catalogues import example_offers, files, row_source
 from pricing.catalogues.column_choices import CHOICE_FIELDS
 from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row
 from pricing.catalogues.row_source import CatalogueReader
+from pricing.listings.identifying.identify import item_of_price
 from pricing.models import CatalogueFile, CatalogueSettings, Listing
 from pricing.names.listed import ListedPrice
-from pricing.uploads import labels
+from pricing.names.products import is_wine
+from pricing.uploads import labels, unmatched_rows
 
 SECONDS_IN_REQUEST = 3  # a worker reads a file that takes longer
 BYTES_IN_REQUEST = 1 << 20
 TIME_LIMIT = timedelta(hours=1)  # for CATALOGUE_MAX_ROWS on a slow host
 ROWS_AT_ONCE = 1_000
 MAX_REASONS = 20  # why rows have no offer; further ones are only counted
+MAX_NAMED = 200  # rows that we would set aside, for each reason
+REASONS_TO_SET_ASIDE = (labels.NO_SIGN_OF_WINE, labels.OTHER_PRODUCT, pricing_labels.MIXED_CASE)
+# Add `has_only_wines` after 0.16.0: 0.15.0 cannot open a draft that has saved it.
 ANSWER_FIELDS = (*CHOICE_FIELDS, "currency", "tax", "decimal_sign", "short_files")  # of CatalogueSettings
 Progress = Callable[[int], None]  # takes the number of rows so far
 
 
 @dataclass
 class DraftResult:
-    """What a draft would publish. `without_offer` has a count and an example for each reason.
+    """What a draft would publish. `without_offer` has a count and an example for each reason, and the `names` of the
+    rows that we would set aside.
 
     `needs_…`: the file does not say it. `listed` counts the rows of the merchant's last list, `kept` those still there.
     `basis` is a digest of the merchant's settings with which it was read.
@@ -169,9 +177,10 @@ def _read(draft: CatalogueFile, progress: Progress) -> None:
         trial.settings = row_source.snapshot_settings(stored, charset=draft.charset)
         reader = CatalogueReader(trial, is_preview=True)
         try:
-            result = _count_offers(trial, reader, progress)
+            result, unknown_lines = _count_offers(trial, reader, progress)
         finally:
             sheets = reader.sheets()
+        _correct_examples(sheets, unknown_lines)
         _ask_about_new_sheets(sheets, reader.last_file, stored)
     except row_source.DecimalSignError as error:
         result = DraftResult(unclear_prices=error.cells)
@@ -196,27 +205,30 @@ def _ask_about_new_sheets(sheets: list[dict[str, Any]], last: CatalogueFile | No
             sheet["is_in_question"] = True
 
 
-def _count_offers(trial: CatalogueFile, reader: CatalogueReader, progress: Progress) -> DraftResult:
-    """Raises FileRefusedError."""
+def _correct_examples(sheets: list[dict[str, Any]], unknown_lines: set[int]) -> None:
+    """Takes the price from the examples that only the matcher has found to be no known wine."""
+    for sheet in sheets:
+        for example in sheet["examples"]:
+            if sheet["lines_before"] + example["line"] in unknown_lines:
+                example |= {"bottle_price": None, "currency": None, "note": pricing_labels.MAYBE_NOT_A_WINE}
+
+
+def _count_offers(trial: CatalogueFile, reader: CatalogueReader, progress: Progress) -> tuple[DraftResult, set[int]]:
+    """Returns the result, and the lines of the rows that may not be wines. Raises FileRefusedError."""
     result = DraftResult()
     reasons: dict[str, dict[str, Any]] = {}
     titles = set()
-    interpreter = None
-    for row in _read_to_the_end(reader, progress):
-        interpreter = interpreter or reader.finish()
-        read = interpreter.read(row, trial.as_of)
-        if isinstance(read, RejectedRow):
-            reason = read.reason
-        else:
+    unknown_lines = set()
+    for row, read, reason in _judge_rows(trial, reader, progress):
+        if isinstance(read, ListedPrice):
             titles.add(read.listed.title.casefold())
-            reason = labels.reword(example_offers.find_obstacle(read))
             _note_needs(result, row, read)
-        if not reason:
+        if reason == labels.NO_SIGN_OF_WINE:
+            unknown_lines.add(row.line)
+        if reason:
+            _count_reason(reasons, reason, row)
+        else:
             result.offers += 1
-        elif reason in reasons:
-            reasons[reason]["rows"] += 1
-        elif len(reasons) < MAX_REASONS:
-            reasons[reason] = {"reason": reason, "rows": 1, "example": name_row(row)}
 
     result.rows = reader.rows + reader.unread
     result.without_offer = sorted(reasons.values(), key=lambda each: -each["rows"])
@@ -227,7 +239,48 @@ def _count_offers(trial: CatalogueFile, reader: CatalogueReader, progress: Progr
         for title in last_titles.order_by().iterator():
             result.listed += 1
             result.kept += title.casefold() in titles
-    return result
+    return result, unknown_lines
+
+
+def _count_reason(reasons: dict[str, dict[str, Any]], reason: str, row: RawRow) -> None:
+    is_set_aside = reason in REASONS_TO_SET_ASIDE
+    if reason not in reasons and len(reasons) >= MAX_REASONS and not is_set_aside:
+        return
+    counted = reasons.setdefault(reason, {"reason": reason, "rows": 0, "example": name_row(row), "names": []})
+    counted["rows"] += 1
+    if is_set_aside and len(counted["names"]) < MAX_NAMED:
+        counted["names"].append(name_row(row))
+
+
+def _judge_rows(
+    trial: CatalogueFile, reader: CatalogueReader, progress: Progress
+) -> Iterator[tuple[RawRow, ListedPrice | RejectedRow, str]]:
+    """Yields each row with what we read in it, and why it would get no offer, or ""."""
+    rows = _read_to_the_end(reader, progress)
+    interpreter = None
+    while chunk := list(islice(rows, ROWS_AT_ONCE)):
+        interpreter = interpreter or reader.finish()
+        readings = [interpreter.read(row, trial.as_of) for row in chunk]
+        unknown_ids = _find_unknown_products(trial, [read for read in readings if isinstance(read, ListedPrice)])
+        for row, read in zip(chunk, readings, strict=True):
+            reason = read.reason if isinstance(read, RejectedRow) else example_offers.find_obstacle(read)
+            if not reason and row.source_id in unknown_ids:
+                reason = pricing_labels.MAYBE_NOT_A_WINE
+            yield row, read, labels.reword(reason)
+
+
+def _find_unknown_products(trial: CatalogueFile, prices: list[ListedPrice]) -> set[str]:
+    """Returns the IDs of the rows that have no sign of wine, and resemble no wine that we know."""
+    unsure = {price.source_id: price for price in prices if is_wine(price.listed) is None}
+    if not unsure:
+        return set()
+    matched = Listing.objects.filter(merchant=trial.merchant_id, source_id__any_of=unsure, wine__isnull=False)
+    for source_id, title in matched.values_list("source_id", "title"):
+        if unsure[source_id].listed.title == title:
+            del unsure[source_id]
+    reasons = unmatched_rows.find_reasons(trial, [item_of_price(price, is_asked=True) for price in unsure.values()])
+    by_id = zip(unsure, reasons, strict=True)
+    return {source_id for source_id, reason in by_id if reason == pricing_labels.MAYBE_NOT_A_WINE}
 
 
 def _read_to_the_end(reader: CatalogueReader, progress: Progress) -> Iterator[RawRow]:

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from typing import Any, NamedTuple
 
 from django.db.models import Exists, OuterRef, Q, QuerySet
 
+from pricing import labels as pricing_labels
 from pricing.catalogues import changes
 from pricing.catalogues.problems import describe_unclear
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing
 from pricing.money.amounts import format_money
-from pricing.uploads import labels
+from pricing.uploads import labels, unmatched_rows
 
 
 class ChangedWine(NamedTuple):
@@ -26,6 +27,16 @@ class ChangeGroup(NamedTuple):
     heading: str
     total: int
     wines: list[ChangedWine]
+
+
+class RowWithoutOffer(NamedTuple):
+    """An operator can say that a row that `is_doubted` is a wine, and which one if it `lacks_wine`."""
+
+    listing_id: int
+    name: str
+    reason: str
+    is_doubted: bool
+    lacks_wine: bool
 
 
 def list_changes(file: CatalogueFile) -> list[ChangeGroup]:
@@ -52,19 +63,25 @@ def select_without_offer(file: CatalogueFile) -> QuerySet[Listing]:
     return without_offer.exclude(source_id__in=remarks.values("source_id")).alias(waits=waits).order_by("-waits", "pk")
 
 
-def explain(file: CatalogueFile, listings: Iterable[Listing]) -> Iterator[tuple[str, str]]:
-    """Yields the name of each listing of `select_without_offer`, and why it has no offer."""
+def explain(file: CatalogueFile, listings: Sequence[Listing]) -> Iterator[RowWithoutOffer]:
+    """Yields each listing of `select_without_offer` with why it has no offer."""
     noted = (file.changes or {}).get(changes.UNCLEAR, {})
+    unmatched = [listing for listing in listings if listing.wine_id is None and not listing.hidden_at]
+    items = [unmatched_rows.describe_listing(file, listing) for listing in unmatched]
+    of_matcher = dict(zip(unmatched, unmatched_rows.find_reasons(file, items), strict=True))
     for listing in listings:
         name = changes.name_listing(*(getattr(listing, field) for field in changes.NAME_FIELDS))
-        yield name, labels.reword(noted.get(listing.source_id) or _find_reason(listing))
+        reason = noted.get(listing.source_id) or _find_reason(listing, of_matcher.get(listing, ""))
+        is_doubted = reason in unmatched_rows.DOUBTS and not listing.unclear
+        lacks_wine = is_doubted or reason in (labels.NOT_MATCHED, pricing_labels.ADDING_WINES_OFF)
+        yield RowWithoutOffer(listing.pk, name, labels.reword(reason), is_doubted, lacks_wine)
 
 
-def _find_reason(listing: Listing) -> str:
-    if listing.set_aside_at and listing.wine_id is None:
-        return labels.NOT_LISTED
-    if listing.unclear:
-        return describe_unclear(listing.unclear)[1]
+def _find_reason(listing: Listing, of_matcher: str) -> str:
+    if listing.wine_id is None and listing.hidden_at:
+        return labels.SET_ASIDE
+    if of_matcher or listing.unclear:
+        return describe_unclear(of_matcher or listing.unclear)[1]
     if listing.price is None:
         return labels.NOT_ON_SALE
     return labels.NOT_MATCHED if listing.wine_id is None else labels.PRICE_HELD

@@ -18,7 +18,7 @@ from pricing.following.sources.access import log_action, may_upload, operator_pa
 from pricing.following.sources.selectors import describe_missing_worker
 from pricing.following.sources.views import CAN_SEE, PAGE_SIZE
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
-from pricing.uploads import labels, previews, selectors, services
+from pricing.uploads import labels, previews, selectors, services, unmatched_rows
 from pricing.uploads.forms import ListUploadForm, PreviewForms
 
 
@@ -147,10 +147,12 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
     if imported:
         page = Paginator(selectors.select_without_offer(imported), PAGE_SIZE).get_page(request.GET.get("page"))
         rejected_count = imported.unread + imported.rejected
+        without_offer = list(selectors.explain(imported, list(page)))
         context |= {
             "changes": selectors.list_changes(imported),
             "rejected_rows": report.list_remarks(imported)[0] if page.number == 1 else [],
-            "without_offer": list(selectors.explain(imported, page)),
+            "without_offer": without_offer,
+            "has_unknown_products": any(row.reason == labels.NO_SIGN_OF_WINE for row in without_offer),
             "without_offer_count": page.paginator.count + rejected_count,
             "page": page,
         }
@@ -166,9 +168,25 @@ def _act(request: HttpRequest, sender: senders.Sender) -> HttpResponse:
         log_action(request, merchant, f"A much shorter file is: {CatalogueSettings.ShortFiles(act).label}.")
         is_part = act == CatalogueSettings.ShortFiles.PARTS
         messages.success(request, labels.IS_PART_SAVED if is_part else labels.IS_WHOLE_SAVED)
-    elif act == "answer" and (file := senders.find_file_to_answer(sender)):
+    elif act == "wine" and sender.imported:
+        return _confirm_wine(request, sender.imported)
+    elif act in ("answer", "only-wines") and (file := senders.find_file_to_answer(sender)):
+        answers = {"has_only_wines": True} if act == "only-wines" else {}
         try:
-            return redirect("list-preview", services.reopen(file, {}, now=now).pk)
+            return redirect("list-preview", services.reopen(file, answers, now=now).pk)
         except services.DraftError as error:
             messages.error(request, str(error))
     return redirect("list-merchant", merchant.pk)
+
+
+def _confirm_wine(request: HttpRequest, file: CatalogueFile) -> HttpResponse:
+    sent_id = request.POST.get("listing", "")
+    listing_id = int(sent_id) if sent_id.isdecimal() and len(sent_id) < 19 else 0
+    try:
+        listing = unmatched_rows.confirm_wine(file, listing_id=listing_id, by=str(request.user.pk), now=timezone.now())
+    except unmatched_rows.NotListedError as error:
+        messages.error(request, str(error))
+    else:
+        log_action(request, listing, "Said that it is a wine.")
+        messages.success(request, labels.IS_WINE_SAVED.format(name=listing.title))
+    return redirect(request.get_full_path())

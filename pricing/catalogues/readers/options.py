@@ -87,6 +87,7 @@ class SheetAnswers(TypedDict, total=False):
 
     unit: str  # their answer to “bottle or case?”
     unanswered: dict[str, str]  # the kinds of prices, by their keys, that they have chosen without that answer
+    stock_words: dict[str, str]  # "in" or "out" for the merchant's own words: see building/stock_words.py
     is_absent: bool  # the list no longer had this sheet, so its lack of an answer holds up no other
 
 
@@ -114,6 +115,7 @@ class FileSettings:
     merchant_tax: str = TAX_UNKNOWN  # the merchant's own setting; without `tax`, it chooses between price columns
     is_written_by_us: bool = False  # from a shop's pages, so each price is for what its title names
     is_preview: bool = False  # a person can still answer, so we read as far as we can
+    has_only_wines: bool = False  # a person has said so
 
     def __post_init__(self) -> None:
         allowed: tuple[tuple[str, str, frozenset[str] | set[str]], ...] = (

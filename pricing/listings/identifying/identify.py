@@ -53,6 +53,7 @@ class Item(NamedTuple):
     matched_by: str = ""
     row_name: RowName | None = None
     is_case_stated: bool = False  # a field or a person has said that the price is for the whole case, if it is one
+    is_said_to_be_wine: bool = False  # by a person, so its words need not show that it is a wine, and only one
 
     @property
     def may_be_bottle_from_case(self) -> bool:
@@ -371,7 +372,8 @@ class Identifier:
             return self._refuse(labels.MIXED_CASE)
         if listed.wine_id:
             return self._find_by_id(item, product)
-        if (is_a_wine := is_wine(listed)) is False:
+        is_a_wine = item.is_said_to_be_wine or is_wine(listed)
+        if is_a_wine is False:
             return self._refuse(labels.NOT_A_WINE)
         if listed.unclear:
             return Identified(unmatched=listed.unclear)
@@ -388,15 +390,16 @@ class Identifier:
         if wine is None:
             family = self.find_family(product)
             is_a_wine = bool(is_a_wine or finding.doubtful or family or is_by_known_producer(listed))
-            if refusal := self._refuse_to_add(listed, product, family, is_a_wine=is_a_wine):
+            if refusal := self._refuse_to_add(item, product, family, is_a_wine=is_a_wine):
                 return refusal
             wine = self.add_wine(product, finding, family)
         self.note(wine, product)
         return Identified(wine, finding.by.value)
 
     def _refuse_to_add(
-        self, listed: ListingDetails, product: SoughtWine, family: Family | None, *, is_a_wine: bool
+        self, item: Item, product: SoughtWine, family: Family | None, *, is_a_wine: bool
     ) -> Identified | None:
+        listed = item.listed
         if not self.merchant.adds_wines:
             return Identified(unmatched=labels.ADDING_WINES_OFF)
         if not product.description.clean_title:
@@ -405,7 +408,9 @@ class Identifier:
             return Identified(unmatched=labels.DEFAULT_SIZE_INVALID)
         if not is_a_wine:
             return Identified(unlisted=labels.MAYBE_NOT_A_WINE)
-        if listed.terms.is_case and not (family or names_one_wine(listed, product.description)):
+        if listed.terms.is_case and not (
+            item.is_said_to_be_wine or family or names_one_wine(listed, product.description)
+        ):
             return Identified(unmatched=labels.MAYBE_MIXED_CASE)
         return None
 

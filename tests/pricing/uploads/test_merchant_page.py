@@ -57,7 +57,7 @@ def test_the_page_names_each_change_and_each_row_without_an_offer(operator):
     assert [(row["name"], row["reason"]) for row in page.context["rejected_rows"]] == [
         ("Brevin Soave 2021", "This is not a price.")
     ]
-    reasons = dict(page.context["without_offer"])
+    reasons = {row.name: row.reason for row in page.context["without_offer"]}
     assert "size" in reasons.pop("Rosso del Colle 2019 MAG")
     assert reasons == {"Dorbe Cornas 2019": labels.PRICE_HELD, "Essai Morgon 2021": labels.NOT_ON_SALE}
 
@@ -73,8 +73,8 @@ def test_a_row_that_has_become_unclear_is_not_called_sold_out(operator, shop):
     taken(shop, csv("a,Hollin Barolo 2019,75cl,60", head=head))
     for day in (1, 2):
         taken(shop, csv("a,Hollin Barolo 2019,Jeroboam,260", head=head), hours=24 * day)
-        [(_, reason)] = operator.get("/shops/merchants/mch_1").context["without_offer"]
-        assert "size" in reason
+        [row] = operator.get("/shops/merchants/mch_1").context["without_offer"]
+        assert "size" in row.reason
 
 
 def test_no_page_shows_an_id_that_we_have_made(operator, shop):

@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cached_property
 from operator import itemgetter
 
 from pricing import labels
@@ -18,6 +19,7 @@ from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.catalogues.readers.building.lookalikes import Lookalikes
 from pricing.catalogues.readers.building.other_offers import is_other_offer
 from pricing.catalogues.readers.building.remarks import apply_remarks
+from pricing.catalogues.readers.building.stock_words import StockWords
 from pricing.catalogues.readers.building.unclear_cases import CaseRows, is_unit_chosen
 from pricing.catalogues.readers.building.unclear_sales import check_sale
 from pricing.catalogues.readers.cells import sections, size_in_ids
@@ -111,7 +113,7 @@ class RowBuilder:
         self.after_size_place = self._find_column_after_size()
         self.has_size_units = self.after_size_place != EMPTY and are_units(sheet.values(self.after_size_place))
         title_column = self.column(ColumnKind.TITLE)
-        is_merchants_own = isinstance(sheet, ScannedSheet) and not settings.is_written_by_us
+        self.stock_words = StockWords(layout)
         self.is_unit_chosen = is_unit_chosen(self.price, settings) and not layout.is_unit_unanswered
         # Below the title “Prices per bottle”, the column keeps that kind also after the answer “the whole case”.
         means_one_bottle = self.price.kind == ColumnKind.BOTTLE_PRICE and layout.unit != PER_CASE
@@ -121,16 +123,16 @@ class RowBuilder:
             size=self.size_column,
             pack=self.column(ColumnKind.PACK),
             is_answered=self.is_unit_chosen,
-            is_documented=not is_merchants_own,
+            is_documented=not self.is_merchants_own,
         )
         self.waiting_below_cases: list[RawRow] = []
         self.case_examples = CaseExamples(size_place=self.size_column.place, pack_place=self.pack_place)
-        self.shows_cases = is_merchants_own and not self.price.per
+        self.shows_cases = self.is_merchants_own and not self.price.per
         self.bottles = BottleColumns(
             size=self._sample(ColumnKind.SIZE),
             pack=self._sample(ColumnKind.PACK),
             price_per=self._sample(ColumnKind.PRICE_PER),
-            completes_titles=is_merchants_own,
+            completes_titles=self.is_merchants_own,
         )
         self.terms_of_tax_column = read_name(self.column(ColumnKind.TAX).name).terms
         self.derives_ids = ColumnKind.SOURCE_ID not in places
@@ -146,6 +148,11 @@ class RowBuilder:
         self.doubted: list[tuple[Column, Callable[[str], bool]]] = []
         self.other_readings: list[tuple[Column, RowBuilder]] = []
         self._enter(layout.context)
+
+    @cached_property
+    def is_merchants_own(self) -> bool:
+        """Returns False for a documented format, and for a table that we have written from a shop's pages."""
+        return isinstance(self.sheet, ScannedSheet) and not self.settings.is_written_by_us
 
     @property
     def unit_answer(self) -> str:
@@ -194,6 +201,8 @@ class RowBuilder:
             built = self.convert(cells, line)
             if self.other_readings and isinstance(built, RawRow):
                 built = self._check_other_readings(built, cells)
+            if self.is_merchants_own and isinstance(built, RawRow) and built.availability:
+                built = self.stock_words.read(built, cells)
             if cells[self.sale_place] and isinstance(built, RawRow) and built.price != cells[self.price.place]:
                 built = check_sale(built, self.sale_column, self.usual_currency)
             if self.has_remarks and isinstance(built, RawRow):

@@ -31,13 +31,13 @@ IN_STOCK_WORDS = frozenset(
 SOLD_OUT_WORDS = frozenset(
     split_names(
         """out of stock, outofstock, oos, no stock, not in stock, unavailable, not available, no longer available, sold
-        out, soldout, sold, discontinued, delisted, coming soon, reserved, ausverkauft, ausgetrunken, vergriffen,
-        verkauft, reserviert, nicht verfugbar, nicht lieferbar, nicht auf lager, nicht vorratig, nicht lagernd, epuise,
-        epuisee, stock epuise, rupture, rupture de stock, en rupture, en rupture de stock, hors stock, indisponible, non
-        disponible, vendu, agotado, agotada, sin stock, sin existencias, fuera de stock, no disponible, vendido,
-        esaurito, esaurita, non disponibile, terminato, venduto, esgotado, uitverkocht, verkocht, niet op voorraad, niet
-        leverbaar, niet beschikbaar, niet voorradig, slut, slut i lager, slutsald, ej i lager, inte i lager, utgatt,
-        utsolgt, udsolgt, ikke pa lager, loppu, loppuunmyyty, ei varastossa, ei saatavilla"""
+        out, soldout, sold, discontinued, delisted, coming soon, on order, on po, reserved, ausverkauft, ausgetrunken,
+        vergriffen, verkauft, reserviert, nicht verfugbar, nicht lieferbar, nicht auf lager, nicht vorratig, nicht
+        lagernd, epuise, epuisee, stock epuise, rupture, rupture de stock, en rupture, en rupture de stock, hors stock,
+        indisponible, non disponible, vendu, agotado, agotada, sin stock, sin existencias, fuera de stock, no
+        disponible, vendido, esaurito, esaurita, non disponibile, terminato, venduto, esgotado, uitverkocht, verkocht,
+        niet op voorraad, niet leverbaar, niet beschikbaar, niet voorradig, slut, slut i lager, slutsald, ej i lager,
+        inte i lager, utgatt, utsolgt, udsolgt, ikke pa lager, loppu, loppuunmyyty, ei varastossa, ei saatavilla"""
     )
 )
 AVAILABLE_WORDS, UNAVAILABLE_WORDS = YES | IN_STOCK_WORDS, NO | SOLD_OUT_WORDS
@@ -62,6 +62,10 @@ _STOCK = re.compile(
     rf"\s*(?P<case>(?:{COUNTED_CASE})\b)?\s*(?P<words>[^0-9]*)"
 )
 BOTTLES_IN_EACH = re.compile(r"(?<=[0-9]) ?[x×] ?(?:3|6|12|24)$", re.IGNORECASE)  # of “3 x 6” cases
+# “7 to 14”, but no date such as “05-12” or “5-2030”.
+_BAND = re.compile(
+    r"([1-9][0-9]{0,2}) ?(?:[-–]|to|bis|à|a|tot|till?) ?([1-9][0-9]{0,2}|1000)(?![0-9./-])", re.IGNORECASE
+)
 _WORDS_AFTER_NUMBER = re.compile(r"[0-9]+ (.{1,40})")
 
 
@@ -75,9 +79,7 @@ def is_available(text: str) -> bool:
     if available is None and (found := _WORDS_AFTER_NUMBER.fullmatch(text)):
         raise UnclearAvailabilityError(labels.UNKNOWN_STOCK_WORDS.format(words=found[1]))
     if available is None:
-        raise UnclearAvailabilityError(
-            "The availability is unclear. Write “in stock”, “out of stock” or the number of bottles."
-        )
+        raise UnclearAvailabilityError(labels.UNKNOWN_STOCK)
     return available
 
 
@@ -95,6 +97,7 @@ def read_quantity(text: str) -> int | None:
 def _read(text: str) -> tuple[bool | None, int | None]:
     if not text.strip():
         return True, None
+    text = reduce_band(text)
     words = _words(text)
     if words in AVAILABLE_WORDS or words in UNAVAILABLE_WORDS:
         return words in AVAILABLE_WORDS, None
@@ -103,6 +106,14 @@ def _read(text: str) -> tuple[bool | None, int | None]:
         return None, None
     quantity = 0 if "-" in text[:2] else int(re.sub(r"[^0-9]", "", found["number"]))
     return quantity > 0, None if found["case"] else min(quantity, 1) if found["sign"] == "<" else quantity
+
+
+def reduce_band(text: str) -> str:
+    """Replaces a band at the beginning of a text by its lower end: “7 to 14 cs” are at least “7 cs”."""
+    band = _BAND.match(text)
+    if band and int(band[1]) < int(band[2]):
+        return band[1] + text[band.end() :]
+    return text
 
 
 def _words(text: str) -> str:

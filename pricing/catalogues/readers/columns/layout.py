@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from pricing.catalogues.readers.cells import sections
 from pricing.catalogues.readers.cells.sections import Context
 from pricing.catalogues.readers.columns.kinds import IDENTIFYING, PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.price_choice import choose_prices
-from pricing.catalogues.readers.columns.saved_choices import find_sheet_choices
+from pricing.catalogues.readers.columns.saved_choices import find_sheet_choices, find_stock_words
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.tables.headers import PER_CASE, find_pack, read_name
@@ -24,7 +24,8 @@ class Layout:
     """The columns of a sheet, the place of each kind, and what is stated for all rows.
 
     A sheet with a `problem` cannot be read. `is_unit_unanswered`: a person has chosen the price's column, but has not
-    said whether it is for a bottle or a case. `unit` is the answer that they gave.
+    said whether it is for a bottle or a case. `unit` is the answer that they gave, and `stock_words` are their answers
+    for the merchant's own words.
     """
 
     columns: list[Column]
@@ -33,6 +34,7 @@ class Layout:
     problem: str = ""
     is_unit_unanswered: bool = False
     unit: str = ""
+    stock_words: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def is_price_list(self) -> bool:
@@ -63,7 +65,8 @@ def read_layout(
     if kept:
         columns = _keep(columns, kept)
 
-    layout = Layout(columns, _find_places(columns, named, guesses), stated, unit=choices.unit)
+    stock_words = find_stock_words(settings.chosen_columns, settings.sheet_answers, sheet.name)
+    layout = Layout(columns, _find_places(columns, named, guesses), stated, unit=choices.unit, stock_words=stock_words)
     if price := layout.price:
         context = sections.combine((stated, _read_price_context(price)))
         layout = replace(layout, context=context, is_unit_unanswered=keys[price.place] in choices.unanswered)

@@ -52,6 +52,14 @@ def find_sheet_choices(chosen: ChosenColumns, answers: Mapping[str, SheetAnswers
     return SheetChoices(kinds, {key for key in unanswered if kinds[key] in KINDS_TO_ANSWER}, common_unit)
 
 
+def find_stock_words(chosen: ChosenColumns, answers: Mapping[str, SheetAnswers], sheet_name: str) -> dict[str, str]:
+    """Returns what the merchant's words for its stock mean. A sheet's own answers beat those of the other sheets."""
+    words: dict[str, str] = {}
+    for name in sorted(chosen, key=lambda name: (name == sheet_name, name)):
+        words |= answers.get(name, {}).get("stock_words", {})
+    return words
+
+
 def read_own_choices(chosen: ChosenColumns, answers: Mapping[str, SheetAnswers], sheet_name: str) -> SheetChoices:
     kinds = chosen.get(sheet_name)
     if kinds is None:  # the sheet is left out, or an operator has emptied the setting

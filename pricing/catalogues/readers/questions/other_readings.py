@@ -100,7 +100,7 @@ def ask_about_unit(cases: CaseRows, price: Column, *, rows: int, is_put_off: boo
     if cases.is_documented or cases.are_few(rows):
         return
     text = f"{write_unit_question(cases, price)} Without an answer, rows with a case get no offer."
-    yield Question(cases.column.place, text, is_about_reading=True, is_about_unit=True, is_put_off=is_put_off)
+    yield Question(cases.column.place, text, is_about_reading=True, has_own_field=True, is_put_off=is_put_off)
 
 
 def write_unit_question(cases: CaseRows, price: Column) -> str:

@@ -1,4 +1,4 @@
-"""Decides whether the numbers in an unused column look like the stock, the vintage or a lower price. Pure.
+"""Decides whether the numbers in a column look like the stock, the vintage, a case or a lower price. Pure.
 
 Their name says nothing that we know, so only a person can tell: a column of discounts has zeros too.
 """
@@ -6,7 +6,10 @@ Their name says nothing that we know, so only a person can tell: a column of dis
 from __future__ import annotations
 
 from pricing.catalogues.readers.cells.availability import is_unavailable
+from pricing.catalogues.readers.cells.packs import is_pack, names_pack, read_count
 from pricing.catalogues.readers.cells.prices import estimate_amount
+from pricing.catalogues.readers.cells.sizes import split_count
+from pricing.catalogues.readers.columns.counts import USUAL_PACKS
 from pricing.catalogues.readers.columns.guesses import mostly_have_years
 from pricing.catalogues.readers.columns.kinds import (
     ABOUT_STOCK,
@@ -52,6 +55,27 @@ def may_count_stock(column: Column, sheet: ScannedSheet, layout: Layout) -> bool
         return False
     zeros = sum(is_unavailable(row[column.place]) for row in sheet.product_cells())
     return MIN_SOLD_OUT_SHARE * sheet.row_count <= zeros < sheet.row_count
+
+
+def may_count_case(column: Column, sheet: ScannedSheet, layout: Layout) -> bool:
+    """Returns whether it has 6s and 12s, and some row has only a case price without a number of bottles."""
+    places = layout.places
+    if ColumnKind.CASE_PRICE not in places or ColumnKind.PACK in places or layout.context.pack:
+        return False
+    cells = sheet.values(column.place)
+    if column.kind not in ("", *STOCK_KINDS) or not most(cells, lambda cell: read_count(cell) in USUAL_PACKS):
+        return False
+    if {6, 12}.isdisjoint(map(read_count, cells)):
+        return False
+    return any(_lacks_count(row, layout) for row in sheet.product_cells())
+
+
+def _lacks_count(row: list[str], layout: Layout) -> bool:
+    cells = {kind: row[place] for kind, place in layout.places.items()}
+    if estimate_amount(cells.get(ColumnKind.BOTTLE_PRICE, "")) or not estimate_amount(cells[ColumnKind.CASE_PRICE]):
+        return False
+    size = cells.get(ColumnKind.SIZE, "")
+    return not (is_pack(size) or split_count(size) or names_pack(cells.get(ColumnKind.TITLE, "")))
 
 
 def may_be_vintage(column: Column, sheet: ScannedSheet, layout: Layout) -> bool:

@@ -80,8 +80,10 @@ class ExampleRows:
 
         clear = [row for row in priced if not row.unclear]
         ranked = sorted(clear, key=lambda row: _read_amount(row.price, style) / count_bottles(row))
-        if cheapest := next(filter(_may_be_offer, ranked), None):
-            self._extremes = [cheapest, next(filter(_may_be_offer, reversed(ranked)))]
+        for is_shown in (_is_surely_offer, _may_be_offer):
+            if cheapest := next(filter(is_shown, ranked), None):
+                self._extremes = [cheapest, next(filter(is_shown, reversed(ranked)))]
+                return
 
     def _find_style(self) -> NumberStyle:
         if not self._decimal_sign:
@@ -102,6 +104,11 @@ def _read_amount(text: str, style: NumberStyle) -> Decimal:
 def _read_signs(text: str) -> str:
     amount = split_amount(text)
     return "".join(amount.signs) if amount else ""
+
+
+def _is_surely_offer(row: RawRow) -> bool:
+    """Returns False for a row without a sign of wine, since the import may set it aside."""
+    return bool(is_wine(read_details(row))) and _may_be_offer(row)
 
 
 def _may_be_offer(row: RawRow) -> bool:

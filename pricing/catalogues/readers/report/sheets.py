@@ -9,6 +9,7 @@ from pricing.catalogues.readers.cells.prices import estimate_amount, is_no_price
 from pricing.catalogues.readers.cells.tax import to_fields
 from pricing.catalogues.readers.columns.layout import Layout
 from pricing.catalogues.readers.questions.about_columns import Question
+from pricing.catalogues.readers.questions.lost_rows import StockQuestion
 from pricing.catalogues.readers.report.examples import PickedRow
 from pricing.catalogues.readers.rows import RawRow
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
@@ -67,6 +68,7 @@ class SheetReport:
     unit_answer: str = ""
     title_unit: str = ""
     is_in_question: bool = False
+    stock_question: StockQuestion | None = None
 
     def ask(self, question: Question, *, waits: bool = True) -> None:
         """Adds a question. A column gets only its first, and those about other readings."""
@@ -80,7 +82,7 @@ class SheetReport:
         for doubted in (place, *question.rivals):
             column = self.columns[doubted]
             column.is_clear = False
-            if not (column.question or question.is_about_unit):
+            if not (column.question or question.has_own_field):
                 column.question = question.text
 
 

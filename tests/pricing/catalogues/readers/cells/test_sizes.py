@@ -48,7 +48,6 @@ def packing_of(row):
         (("750ml", "70", "1500", "500"), [750, 700, 1_500, 500]),
         (("75cl", "375ml", "50", "500"), [750, 375, 500, 500]),
         # No unit makes the number a bottle, or only that of a stray cell or of cells that state theirs.
-        (("3", "6", "12"), [HELD] * 3),
         (("75", "6"), [750, HELD]),
         (("75", "75", "1.5", "6"), [750, 750, 1_500, HELD]),
         (("75cl", "150cl", "375", "300"), [750, 1_500, 375, HELD]),
@@ -59,6 +58,11 @@ def packing_of(row):
 def test_a_number_counts_if_its_usual_unit_and_its_column_give_one_bottle(cells, sizes):
     packings, questions = read("Size;Price", *cells)
     assert ([packing and packing[1] for packing in packings], questions) == (sizes, [])
+
+
+def test_a_column_of_numbers_that_no_unit_makes_a_bottle_waits_and_is_asked_about():
+    packings, [question] = read("Size;Price", "3", "6", "12")
+    assert (packings, question.startswith("Should “Size” be used as")) == ([HELD] * 3, True)
 
 
 @pytest.mark.parametrize("form", ["{}{}.", "{} {} bottle", "Bottle ({}{})", "1 x {}{} OWC"])

@@ -306,13 +306,26 @@ def test_we_ask_about_a_sheet_that_repeats_another():
         ("Tijdelijk uitverkocht", False, None),
         ("Slutsåld", False, None),
         ("Non disponibile", False, None),
+        ("On order", False, None),
+        ("ON PO", False, None),
+        ("Available to order", True, None),
+        ("7 to 14", True, 7),
+        ("50-100", True, 50),
+        ("6 bis 12 Flaschen", True, 6),
+        ("7 to 14 cs", True, None),
     ],
 )
 def test_stock_is_read_in_words_and_with_thousands(text, available, quantity):
     assert (is_available(text), read_quantity(text)) == (available, quantity)
 
 
-@pytest.mark.parametrize("text", ["back in stock soon", "Sold out (3)", "2030-05-01", "3 reserved", "1.5", "50-100"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("back in stock soon", "Sold out (3)", "2030-05-01", "3 reserved", "1.5", "12 on order"),
+        *("0-5", "14-7", "05-12", "5-2030", "3-12-2030", "2-3 weeks", "7 to 14 on order"),
+    ],
+)
 def test_other_texts_about_stock_are_unclear(text):
     with pytest.raises(UnclearAvailabilityError):
         is_available(text)
