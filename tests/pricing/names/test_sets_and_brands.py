@@ -51,6 +51,7 @@ def test_a_field_blend_or_a_month_of_disgorgement_makes_no_mixed_case(title, cat
         ("Oakville Ranch|", "Hollin Ranch|Hollin Marten", False),
         ("Merlot|Oakville Ranch", "Hollin Ranch Merlot|Hollin Marten", False),
         ("Sonoma Brook Merlot|", "Brook Merlot|", False),
+        ("Oakville Ranch|", "Château Hollin Ranch|Château Hollin", False),
         ("Oakville Ranch|", "Oakville Ranch|Hollin Marten", True),
         ("Merlot|Oakville Ranch", "Oakville Ranch Merlot|", True),
         ("Solenne Toscana|", "Solenne|Aldaro", True),
