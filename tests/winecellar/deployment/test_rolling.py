@@ -278,8 +278,8 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     before, after = releases
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and would only warn of columns that were added since.
-        "all tables and columns exist",
+        # It lacks nothing, and only warns of the columns that were added since.
+        "This code does not know the column has_only_wines of pricing_cataloguesettings.",
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
