@@ -55,6 +55,7 @@ def test_a_field_blend_or_a_month_of_disgorgement_makes_no_mixed_case(title, cat
         ("Oakville Ranch|", "Oakville Ranch|Hollin Marten", True),
         ("Merlot|Oakville Ranch", "Oakville Ranch Merlot|", True),
         ("Solenne Toscana|", "Solenne|Aldaro", True),
+        ("Mendoza Malbec Solenne|", "Solenne Malbec|", True),
         ("Toscana, Solenne|", "Solenne|Aldaro", True),
         ("Toscana Aldaro Solenne|", "Solenne|Aldaro", True),
         ("Sonoma Brook Merlot|Brook", "Brook Merlot|", True),

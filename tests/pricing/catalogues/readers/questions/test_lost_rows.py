@@ -2,6 +2,7 @@
 
 import pytest
 
+from pricing.catalogues.readers.building import stock_words
 from pricing.catalogues.readers.questions import lost_rows
 from tests.helpers.catalogues.small_lists import (
     ASKS,
@@ -38,6 +39,7 @@ def long_list(*stock, rows):
     case("more than that", long_list(*["OK"] * 4, rows=60), STOCK),
     case("known words and bands", with_columns("Stock: 7 to 14; on order; sold out")),
     case("magnums in the rows of bottles", with_columns("Stock: 3 Magnums; 2 Magnums; 3")),
+    case("long notes", with_columns(f"Stock: {'ask ' * 21}; {'ask ' * 21}; 3")),
     case("answered words", with_columns("Stock: OK; OK; 3"), **answered(ok="in")),
     case("a table that we have written", with_columns("Stock: OK; OK; 3"), is_written_by_us=True),
     case("the column that has the words", with_columns("Availability: ;;yes", "Stock: 3; 4; 3 AL")),
@@ -77,6 +79,19 @@ def test_the_other_rows_of_a_first_file_do_not_wait_for_the_answer(column):
     assert (len(sheet.questions), sheet.waits) == (1, False)
 
 
+def test_a_rare_word_is_shown_only_beside_answers_that_a_person_may_change():
+    data = lines(with_columns("Stock: OK; Late; 3"))
+    [sheet] = read(data, **answered(ok="in")).sheets
+    assert [(word.example, word.answer) for word in sheet.stock_question.words] == [("Late", ""), ("OK", "in")]
+    assert read(lines(with_columns("Stock: Late; 3"))).sheets[0].stock_question is None
+
+
+def test_only_so_many_different_words_are_counted(monkeypatch):
+    monkeypatch.setattr(stock_words, "MAX_COUNTED", 1)
+    [sheet] = read(lines(with_columns("Stock: OK; Late; OK"))).sheets
+    assert [(word.example, word.rows) for word in sheet.stock_question.words] == [("OK", 2)]
+
+
 def test_the_commonest_words_are_asked_and_single_ones_need_no_answer(monkeypatch):
     monkeypatch.setattr(lost_rows, "MAX_ASKED", 1)
     [common] = read(lines(with_columns("Stock: Late; OK; OK"))).sheets
@@ -88,6 +103,7 @@ def test_the_commonest_words_are_asked_and_single_ones_need_no_answer(monkeypatc
 
 @cases(
     case("sizes", with_columns("Size: S; M; 75cl"), "Should “Size” be used as “Bottle size”?"),
+    case("a single size", with_columns("Size: S")),
     case("half of the sizes", with_columns("Size: S; M; 75cl; Magnum")),
     case("chosen sizes", with_columns("Size: S; M; 75cl"), chosen_columns=choose(size="size")),
     case("sizes with their units beside them", with_columns("Size: 1; 3; 5; 75", "Unit: l; l; l; cl")),
@@ -107,6 +123,7 @@ def test_we_ask_about_a_column_of_which_we_cannot_read_most_cells(data, settings
     case("the name of the stock", with_columns("Qty: 6; 12", header=BY_CASE), IN_CASE.replace("Pk", "Qty")),
     case("a row that is sold only by the case", "Wine;Pk;Price;Case price | Barolo 2019;6;;420", IN_CASE),
     case("a price for each bottle", "Wine;Pk;Price;Case price | Barolo 2019;6;70;420"),
+    case("a row without any price", "Wine;Pk;Price;Case price | Barolo 2019;6;70;420 | Rioja 2019;6;;"),
     case("no case price", with_columns("Pk: 6; 12")),
     case("other numbers", with_columns("Pk: 12; 13; 14", header=BY_CASE)),
     case("no 6 or 12", with_columns("Pk: 1; 3; 1", header=BY_CASE)),
