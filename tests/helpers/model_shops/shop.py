@@ -172,6 +172,16 @@ class ModelShop:
         yield
         self.site.in_front = usual
 
+    def fail_once(self) -> None:
+        """The next request gets a 502."""
+        usual = self.site.in_front
+
+        def fail(_: str) -> Answer:
+            self.site.in_front = usual
+            return Answer(status=502)
+
+        self.site.in_front = fail
+
     @contextmanager
     def late_webhooks(self) -> Iterator[None]:
         """They are delivered at the end, with the times of their changes."""
@@ -203,7 +213,10 @@ class ModelShop:
             body = f'<main><h1>{name}</h1><p class="price">${displayed:.2f}</p><button>Add to cart</button></main>'
             page = f"<!doctype html><html><head>{markup}</head><body>{body}</body></html>"
             self.site.shows(path, page.encode(), headers={"Content-Type": "text/html; charset=utf-8"})
-        urls = "".join(f"<url><loc>{self.site.url(path)}</loc></url>" for path in prices)
+        self.publish_sitemap(list(prices))
+
+    def publish_sitemap(self, paths: list[str]) -> None:
+        urls = "".join(f"<url><loc>{self.site.url(path)}</loc></url>" for path in paths)
         sitemap = f'<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">{urls}</urlset>'
         self.site.shows("/sitemap.xml", sitemap.encode())
 

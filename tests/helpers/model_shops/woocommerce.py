@@ -4,6 +4,7 @@ Its webhooks have fractions of a second, so that tests need not wait. The real o
 """
 
 import copy
+import html
 import json
 import re
 from decimal import ROUND_HALF_UP, Decimal
@@ -20,6 +21,7 @@ from tests.helpers.pictures.shop import Answer
 LIST = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
 HEADER = ["ID", "Type", "SKU", "Name", "Published", "Visibility in catalog", "In stock?", "Stock", "Sale price"]
 HEADER += ["Regular price", "Parent", "Attribute 1 name", "Attribute 1 value(s)"]
+BY_ID = "/?post_type=product&p="
 SENDER = "X-WC-Webhook-Source"
 DOLLAR = "&#36;"
 OWN_PRICES = {
@@ -184,15 +186,56 @@ class WooCommerceShop(ModelShop):
         for query, entries in (("catalog_visibility=catalog", products), ("type=variation", variations)):
             self.site.shows(f"{LIST}&{query}", json.dumps(entries).encode(), headers={"X-WP-TotalPages": "1"})
         if self.has_pages:
-            self._publish_simple_products()
+            self._publish_product_pages()
 
-    def _publish_simple_products(self) -> None:
-        pages = {}
+    def _publish_product_pages(self) -> None:
+        """A page also has an address with its ID. Only a product that is published has a page."""
+        for path in [path for path in self.site.answers if path.startswith(("/product/", BY_ID))]:
+            del self.site.answers[path]
+        paths = []
         for product in self.products:
-            if product.is_public and not product.has_sizes:
-                price = self.our_viewer.pays(product.variants[0].entered) * self.page_factor
-                pages[f"/product/{product.handle}/"] = (product.name, price, price)
-        self.publish_pages(pages)
+            if product.status == "publish":
+                paths.append(f"/product/{product.handle}/")
+                for path in (paths[-1], f"{BY_ID}{product.id}"):
+                    self.site.shows(path, self._write_page(product), headers={"Content-Type": "text/html; charset=utf-8"})
+        self.publish_sitemap(paths)
+
+    def _write_page(self, product: Product) -> bytes:
+        price = min(self.our_viewer.pays(variant.entered) for variant in product.variants) * self.page_factor
+        in_stock = any(map(product.stock_of, product.variants))
+        offer = {"@type": "Offer", "price": f"{price:.2f}", "priceCurrency": "USD"}
+        offer["availability"] = "InStock" if in_stock else "OutOfStock"
+        node = json.dumps({"@context": "https://schema.org", "@type": "Product", "name": product.name, "offers": offer})
+        markup = f'<script type="application/ld+json">{node}</script>' if self.has_markup else ""
+        content = f'<p class="price">${price:.2f}</p>'
+        if product.has_password:
+            content = '<form class="post-password-form"></form>'
+        elif product.has_sizes:
+            content += self._write_form(product)
+        else:
+            content += "<button>Add to cart</button>" if in_stock else "<p>Out of stock</p>"
+        body = f'<body class="single-product postid-{product.id}"><main><h1>{product.name}</h1>{content}</main></body>'
+        return f"<!doctype html><html><head>{markup}</head>{body}</html>".encode()
+
+    def _write_form(self, product: Product) -> str:
+        """The plugin's discount is only in `price_html`."""
+        variations = [
+            {
+                "variation_id": variant.id,
+                "attributes": {"attribute_pa_size": variant.size},
+                "display_price": float(self.our_viewer.sees(variant.entered)),
+                "display_regular_price": float(self.our_viewer.sees(variant.regular)),
+                "price_html": self.price_html(variant, self.our_viewer),
+                "is_in_stock": product.stock_of(variant) > 0,
+            }
+            for variant in product.variants
+        ]
+        options = "".join(f'<option value="{each.size}">{each.size}</option>' for each in product.variants)
+        return (
+            f'<form class="variations_form" data-product_variations="{html.escape(json.dumps(variations))}">'
+            f'<label for="size">Size</label><select id="size" name="attribute_pa_size">{options}</select>'
+            "<button>Add to cart</button></form>"
+        )
 
     def _answer_for_products(self, path: str) -> Answer:
         """Cuts the published list to the IDs in `include`, or to the variations of those in `parent`."""

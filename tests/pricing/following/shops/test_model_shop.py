@@ -41,6 +41,7 @@ class SetUp(NamedTuple):
     has_admin_abroad: bool = False
     has_own_prices: bool = False  # for accounts, and for visitors, whose discount cron does not see
     ignores_include: bool = False
+    is_read_by_pages: bool = False  # since it locates its visitors, its list lacks the VAT
     our_vat: int = 20  # with another, the shop locates its visitors, and our server is abroad
 
 
@@ -56,6 +57,8 @@ SET_UPS = {
     "gross, server abroad": SetUp(our_vat=0),
     "gross, own prices": SetUp(has_own_prices=True),
     "gross, plugin, whole list": SetUp(has_plugin=True, ignores_include=True),
+    "page by page": SetUp(tax_factor="1.2", has_own_prices=True, is_read_by_pages=True),
+    "page by page, plugin": SetUp(tax_factor="1.2", has_plugin=True, is_read_by_pages=True),
     "shopify": SetUp(ShopifyShop),
 }
 SET_UPS_IN_CI = (
@@ -63,6 +66,7 @@ SET_UPS_IN_CI = (
     "net, own prices, whole list",
     "gross, own prices",
     "gross, plugin, abroad",
+    "page by page, plugin",
     "shopify",
 )
 
@@ -117,6 +121,8 @@ class RandomMerchant:
             ]
         if len(ways) > 1 and self.shop.system == "woocommerce":
             ways += [self.in_outage]
+        if len(ways) > 1 and self.set_up.is_read_by_pages:
+            ways += [self.with_one_failure, self.with_one_failure]
         way = self.random.choice(ways)
         way(partial(action, product, variant))
         self.shop.settle()
@@ -170,6 +176,15 @@ class RandomMerchant:
         with self.shop.failing_list():
             change()
             self.shop.settle()
+        self.shop.pass_minutes(5)
+
+    def with_one_failure(self, change):
+        usual = self.shop.site.in_front
+        self.shop.fail_once()
+        change()
+        self.shop.settle()
+        assert self.is_unreported or self.shop.offers().items() <= self.shop.best_prices().items()
+        self.shop.site.in_front = usual
         self.shop.pass_minutes(5)
 
     def in_outage(self, change):
@@ -391,10 +406,16 @@ def open_shop(site, set_up, seed):
         shop = WooCommerceShop(site, products, tax_factor=set_up.tax_factor)
         shop.ignores_include = set_up.ignores_include
         shop.locates_visitors, shop.our_vat = set_up.our_vat != 20, set_up.our_vat
-        shop.add_long_cache()
+        if set_up.is_read_by_pages or set_up.ignores_include:
+            shop.show_pages()
+        if set_up.is_read_by_pages:
+            shop.locates_visitors = True
+        else:
+            shop.add_long_cache()
     else:
         shop = ShopifyShop(site, products)
     shop.follow()
+    assert (shop.source.kind == "sitemap") == set_up.is_read_by_pages
     if set_up.has_own_prices:
         raise_all_prices(shop)
     if set_up.system is WooCommerceShop:  # these have sent no webhook, whatever the others have
@@ -469,8 +490,11 @@ def run_shop(site, set_up, seed):
     shop.pass_minutes(15)
     merchant.check()
     assert shop.offers() == shop.best_prices(), steps
-    system_ids = list(Listing.objects.exclude(price=None).values_list("system_id", flat=True))
-    assert len(set(system_ids) - {""}) == len(system_ids), steps
+    on_sale = Listing.objects.exclude(price=None)
+    if merchant.set_up.is_read_by_pages:  # its listings have no system IDs
+        assert on_sale.count() == len(shop.prices_on_sale()), steps
+    else:
+        assert len(set(on_sale.values_list("system_id", flat=True)) - {""}) == len(on_sale), steps
     return emails
 
 
