@@ -48,3 +48,7 @@ def read_link(text: str, *, website: str = "") -> str:
     except ValueError:
         return ""
     return text if parts.scheme in ("http", "https") and has_host and "@" not in parts.netloc else ""
+
+
+# The source ID of a listing on a shop's page begins with this and the page's key.
+PAGE_PREFIX = "sitemap/"

@@ -7,8 +7,9 @@ from dataclasses import dataclass
 
 from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
+from pricing.constants import PAGE_PREFIX
 from pricing.following.product_pages.variants.listing_details import to_title
-from pricing.following.shops.sitemap.products import PREFIX, PageListing, listing_id, load_listings, page_of_listing
+from pricing.following.shops.sitemap.products import PageListing, listing_id, load_listings, page_of_listing
 from pricing.models import AnyOffer, FollowedBottle, Listing, PriceSource, SitemapPage
 
 
@@ -47,7 +48,7 @@ def of_wines(wine_ids: Iterable[str], *, user_id: int) -> list[UnreadWinePrice]:
     has_lapsed = Exists(offers.filter(withdrawn_at=F("lapsed_at")))
     is_pasted = Exists(missing) & has_lapsed & ~Exists(bottles.filter(user=user_id))
     listings = list(
-        Listing.objects.filter(Q(source_id__startswith=PREFIX, price=None) | is_pasted, wine__in=wine_ids)
+        Listing.objects.filter(Q(source_id__startswith=PAGE_PREFIX, price=None) | is_pasted, wine__in=wine_ids)
         .annotate(shop=F("merchant__name"), missing_reason=missing.values("missing_reason")[:1])
         .order_by("shop", "title")
     )
@@ -65,7 +66,7 @@ def of_wines(wine_ids: Iterable[str], *, user_id: int) -> list[UnreadWinePrice]:
 def list_reasons_of_wines() -> list[tuple[str, str]]:
     """Returns the merchant's ID and the reason for each such wine of the shops that we check."""
     merchant_ids = _pages_with_doubts().filter(source__paused_at=None).values("source__merchant")
-    unpriced = Listing.objects.filter(merchant__in=merchant_ids, source_id__startswith=PREFIX, price=None)
+    unpriced = Listing.objects.filter(merchant__in=merchant_ids, source_id__startswith=PAGE_PREFIX, price=None)
     listings = list(unpriced.exclude(wine=None).only("merchant", "source_id"))
     doubts = _load_doubts(listings)
     keys = ((listing.merchant_id, listing.source_id) for listing in listings)

@@ -30,7 +30,7 @@ class ReparsedBody(NamedTuple):
     """The observations in a body. For a shop's webhook, those of listings that are matched, and the whole update."""
 
     observations: list[PriceObservation]
-    update: ShopUpdate | None = None
+    update: intake.WebhookContent | None = None
 
 
 def reparse(raw_body_id: int) -> ReparsedBody:
@@ -50,7 +50,9 @@ def reparse(raw_body_id: int) -> ReparsedBody:
             return ReparsedBody(recording.observations_of(raw.merchant, [price]))
         if raw.source in WEBHOOKS:
             update = intake.read(request)
-            return ReparsedBody(updates.observations_of(raw.merchant, update), update)
+            return ReparsedBody(
+                updates.observations_of(raw.merchant, update) if isinstance(update, ShopUpdate) else [], update
+            )
         media_type = raw.headers.get("content-type", JSON).partition(";")[0].strip().lower()
         batches = formats.read(media_type, raw.headers, request.body, merchant_id=raw.merchant.pk, now=raw.received_at)
     except UnknownTopicError:
@@ -134,4 +136,4 @@ def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:
         raise ReadaptError("the original request is not a shop's webhook")
     request = _to_request(RawBody.objects.select_related("merchant").get(pk=raw_id))
     if not unused_webhooks.note_if_unused(request, now=now):
-        updates.record_update(request.merchant, update, dead_letter.attributes, now)
+        intake.record_content(request, update, dead_letter.attributes, now=now)

@@ -17,7 +17,7 @@ from pricing.times import ALWAYS
 REASON = "listed twice"
 NEWEST_COLUMNS = (
     *("price", "currency", "tax", "occurred_at", "missing_since"),
-    *state.PAIR_COLUMNS,
+    "shown_price",
     *state.STOCK_COLUMNS,
 )
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
 
@@ -46,6 +46,26 @@ def lapse_rows(
     """Takes the prices from listings whose rows no longer support them. Call it in a transaction."""
     on_sale = [listing for listing in _lock(merchant, source_ids) if listing.price is not None]
     _lapse_locked(merchant, on_sale, reason, at, attributes, now)
+
+
+def end_products(
+    merchant: Merchant,
+    listings: Sequence[Listing],
+    *,
+    reasons: Mapping[str, str],
+    lapsing: Collection[str],
+    at: datetime,
+    attributes: Mapping[str, str],
+    now: datetime,
+) -> None:
+    """Ends the offers of locked listings, with `reasons` by system ID. Those in `lapsing` may not have sold out."""
+    ended = []
+    for listing in listings:
+        is_lapse = listing.system_id in lapsing
+        state.remove_price(listing, at, is_lapse=is_lapse)
+        ended += _find_without_price([listing], at, reasons[listing.system_id], is_lapse=is_lapse)
+    state.save(listings)
+    wine_offers.end_offers(merchant, ended, lock_wines(listing.wine_id for listing in listings), attributes, now)
 
 
 def restore(merchant: Merchant, prices: Mapping[str, Decimal | None], *, removed_at: datetime, now: datetime) -> None:
@@ -98,7 +118,7 @@ def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: 
 
     for listing in listings:
         offer = AnyOffer.objects.filter(merchant=merchant, wine=listing.wine_id, terms=listing.terms).first()
-        if offer is None:
+        if offer is None or _is_price_of_another(offer):
             continue
         withdraw_offers(
             merchant=merchant,
@@ -109,6 +129,11 @@ def lapse(merchant: Merchant, listings: Sequence[Listing], *, reason: str, now: 
             now=now,
             is_lapse=True,
         )
+
+
+def _is_price_of_another(offer: AnyOffer) -> bool:
+    listings = Listing.objects.filter(merchant=offer.merchant_id, wine=offer.wine_id, terms=offer.terms)
+    return listings.filter(price=offer.case_price or offer.native_price or offer.price_usd).exists()
 
 
 def remove_from_file(

@@ -43,15 +43,16 @@ def by_system_id(merchant_id: str, system_ids: Collection[str]) -> QuerySet[List
     return Listing.objects.filter(has_system_id | Q(source_id__any_of=system_ids), merchant=merchant_id)
 
 
-def load_by_system_id(merchant_id: str, system_ids: Collection[str]) -> dict[str, Listing]:
-    """Returns the newest listing of each of these products, without a lock."""
-    rows = state.with_confirmation(by_system_id(merchant_id, system_ids))
-    return {listing.system_id or listing.source_id: listing for listing in rows.order_by("occurred_at")}
+def lock_by_system_id(merchant: Merchant, system_ids: Collection[str]) -> dict[str, Listing]:
+    listings = state.locking_rows().filter(pk__in=by_system_id(merchant.pk, system_ids).values("pk"))
+    for listing in listings:
+        listing.system_id = listing.system_id or listing.source_id
+    return {listing.system_id: listing for listing in listings}
 
 
 def find_for_file(merchant: Merchant, prices: Sequence[ListedPrice], *, now: datetime) -> dict[str, Listing]:
     """Locks the listings of a file's rows, and gives them the rows' IDs. Returns them by these."""
-    products = [price for price in prices if price.is_shop_product or price.pair]
+    products = [price for price in prices if price.is_shop_product]
     if not products:
         return {}
     stored = _lock(merchant, products)

@@ -120,15 +120,11 @@ class IgnoredWebhook(models.Model):
 
 
 class VariableProduct(models.Model):
-    """A WooCommerce product with variations, which are sold only while it is published. See shops/variations.py."""
+    """Which variations a WooCommerce product has had. See following/shops/woocommerce/variations.py."""
 
     merchant = models.ForeignKey("pricing.Merchant", on_delete=models.CASCADE, db_index=False)
     source_id = models.CharField(max_length=200, help_text="The product ID, for example woocommerce/794.")
-    is_sold = models.BooleanField(default=True, help_text="Whether the product is published.")
-    changed_at = models.DateTimeField(null=True, help_text="The time of the last webhook about the product itself.")
-    variations = models.JSONField(
-        default=dict, help_text="The product IDs of its variations, with the prices of those that are not sold now."
-    )
+    variations = models.JSONField(default=dict, help_text="Has the product IDs of its variations as keys.")
 
     class Meta:
         constraints = (models.UniqueConstraint(name="pricing_variableproduct_id", fields=["merchant", "source_id"]),)

@@ -11,7 +11,6 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing.events import CHECK_SOURCE, READ_PAGE
-from pricing.models.fields import native_price_field
 
 
 class ShopManager(models.Manager["PriceSource"]):
@@ -218,7 +217,7 @@ MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource
 
 
 class ListWait(models.Model):
-    """A product that a webhook has changed, until its shop's list has answered. See listings/waits/list_waits.py."""
+    """A product or page that a webhook has named, until a list has outlasted it. See listings/waits/__init__.py."""
 
     pk = models.CompositePrimaryKey("merchant_id", "system_id")
     merchant = models.ForeignKey(
@@ -226,13 +225,13 @@ class ListWait(models.Model):
     )
     system_id = models.TextField()
     began_at = models.DateTimeField(help_text="When the last such webhook arrived.")
-    replaced = models.JSONField(default=list, help_text="How the product appeared before these webhooks.")
-    outdated = models.JSONField(
-        default=list, db_default=[], help_text="Earlier appearances, which a whole list must not bring back."
+    is_for_sale = models.BooleanField(default=True, db_default=True, help_text="According to that webhook.")
+    quantity = models.BigIntegerField(null=True, help_text="Its stock count, which the shop’s answer lacks.")
+    answer = models.JSONField(null=True, help_text="The title and the prices that the shop has shown since.")
+    is_unanswered = models.BooleanField(
+        default=True, db_column="is_urgent", help_text="Whether the shop has yet to confirm its listing."
     )
-    entered_price = native_price_field("The webhook’s price. Visitors may see another.")
-    displayed_price = native_price_field("That price as the webhook has displayed it, before any discount.")
-    is_urgent = models.BooleanField(default=False, help_text="Whether we keep asking the shop for it.")
+    checked_at = models.DateTimeField(null=True, help_text="When we last finished asking for it.")
     asked_at = models.DateTimeField(null=True, help_text="Since when it waits for the next request for products.")
 
     class Meta:
@@ -275,6 +274,7 @@ class SitemapPage(models.Model):
     source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_index=False)
     url_hash = models.TextField(help_text="A hash of its address.")
     url = models.TextField()
+    system_id = models.TextField(null=True, help_text="Of its WooCommerce product. NULL if no reading has noted it.")  # noqa: DJ001
     lastmod = models.TextField(help_text="Its date in the sitemap, which is only compared with the next one.")
     listed_at = models.DateTimeField(help_text="When the sitemap last had it.")
     read_at = models.DateTimeField(null=True)

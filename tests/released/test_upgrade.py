@@ -892,11 +892,11 @@ def test_its_waiting_prices_go_on_waiting_after_half_an_hour_without_its_list(
 ) -> None:
     collect_emails()
     set_clock(monkeypatch, timezone.now() + timedelta(minutes=31))
-    waits = ListWait.objects.exclude(entered_price=None)
-    waiting = set(waits.values_list("system_id", "entered_price"))
+    waits = ListWait.objects.filter(is_unanswered=True)
+    waiting = set(waits.values_list("system_id"))
     run_job("due-sources")
     assert collect_emails() == []
-    assert set(waits.values_list("system_id", "entered_price")) == waiting != set()
+    assert set(waits.values_list("system_id")) == waiting != set()
 
 
 @pytest.mark.parametrize("upgraded", ["39240695"], indirect=True)

@@ -17,7 +17,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from pricing import labels
-from pricing.fetching.client import Download, FetchError, fetch
+from pricing.fetching.client import Download, FetchError, fetch, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.models import PriceSource, SavedDownload
 
@@ -122,6 +122,13 @@ def _restore(saved: SavedDownload) -> Download:
         headers[name] = value
     body = None if saved.body is None else gzip.decompress(saved.body)
     return Download(body, etag, last_modified, url, headers)
+
+
+def add_time(url: str) -> str:
+    """Returns an address of the page that no cache has, unless robots.txt forbids either."""
+    with_time = f"{url}{'&' if '?' in url else '?'}_={time.time_ns() // 1_000}"
+    robots = load_robots(url)
+    return with_time if robots.allows(url) and robots.allows(with_time) else url
 
 
 def download_document(url: str, *, etag: str = "", last_modified: str = "") -> Download:

@@ -6,7 +6,6 @@ WooCommerce leaves the VAT out of its list if it locates its visitors, and a Sho
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable, Mapping, Sequence
 from decimal import Decimal
 from enum import Enum, auto
@@ -14,12 +13,12 @@ from typing import Any
 
 from django.db.models.functions import Coalesce
 
-from pricing.fetching.client import Download, load_robots
+from pricing.fetching.client import Download
 from pricing.fetching.hosts import HostBusyError
 from pricing.following import labels
 from pricing.following.product_pages.product import PageProduct, UnreadablePageError
 from pricing.following.product_pages.reader import read_product
-from pricing.following.shops.downloader import OPTIONAL_WAIT, Downloader
+from pricing.following.shops.downloader import OPTIONAL_WAIT, Downloader, add_time
 from pricing.following.shops.price_lists import ContradictedListError, ListSample, PriceList
 from pricing.listings import shop_products
 from pricing.models import PriceHistory, PriceSource
@@ -45,10 +44,7 @@ class _PageDownloader(Downloader):
         self._adds_time = adds_time
 
     def _download(self, url: str, etag: str) -> Download:
-        with_time = f"{url}{'&' if '?' in url else '?'}_={time.time_ns() // 1_000}"
-        robots = load_robots(url)
-        is_allowed = self._adds_time and robots.allows(url) and robots.allows(with_time)
-        return super()._download(with_time if is_allowed else url, etag)
+        return super()._download(add_time(url) if self._adds_time else url, etag)
 
 
 def choose_samples(

@@ -5,7 +5,9 @@ If the shop makes us wait in between, the pages so far are kept, and the next at
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from dataclasses import replace
 from types import TracebackType
 from typing import Self
 
@@ -15,20 +17,24 @@ from pricing.fetching.hosts import HostBusyError
 from pricing.following.product_pages.product import PageProduct, UnreadablePageError
 from pricing.following.product_pages.reader import MAX_BYTES
 from pricing.following.product_pages.variants.prestashop_combinations import join_combinations
-from pricing.following.shops.downloader import Downloader
+from pricing.following.shops.downloader import Downloader, add_time
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import host_name
 from pricing.models import PriceSource
 
 MAX_ERRORS = 3  # of a product's pages; each doubles the pause for the whole shop
+_TIME = re.compile(r"(?<=[?&])_=[0-9]+&|[?&]_=[0-9]+$")
 Reader = Callable[[Download], PageProduct]
 
 
 class ProductDownloader(Downloader):
     """A context manager for one product. `requests` counts its pages, also those of an earlier attempt."""
 
-    def __init__(self, source: PriceSource, *, max_crawl_delay: float = MAX_CRAWL_DELAY) -> None:
-        super().__init__(source, "product")
+    def __init__(
+        self, source: PriceSource, *, max_crawl_delay: float = MAX_CRAWL_DELAY, adds_time: bool = False
+    ) -> None:
+        super().__init__(source, "product with the time" if adds_time else "product")
+        self._adds_time = adds_time
         self._max_crawl_delay = max_crawl_delay
         self._errors = 0
         self.requests = 1
@@ -85,6 +91,18 @@ class ProductDownloader(Downloader):
         return product if product and product.is_marked_up else None
 
     def _download(self, url: str, etag: str) -> Download:
+        if not self._adds_time:
+            return self._fetch(url, etag)
+        try:
+            download = self._fetch(add_time(url), "")
+        except FetchError as error:
+            if not error.is_denied:
+                raise
+            self.requests += 1
+            return self._fetch(url, "")  # a firewall may only mind the time
+        return replace(download, url=_TIME.sub("", download.url))
+
+    def _fetch(self, url: str, etag: str) -> Download:
         try:
             return fetch(
                 url,

@@ -17,7 +17,7 @@ from pricing.feeds.idempotency import Answer
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.views.base import check_length, check_media_type, feed_view, get_request_id, read_headers
 from pricing.following.shops.registry import WEBHOOKS
-from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
+from pricing.following.shops.webhook_fields import UnknownTopicError
 from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.following.webhooks import intake as shops_intake
 from pricing.models import SigningSecret
@@ -59,7 +59,7 @@ def _accept_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answ
     headers = read_headers(request)
     delivery_id = headers.get(adapter.DELIVERY, "")
     shop_request = FeedRequest(merchant, system, headers, body, now, {"request_id": get_request_id(request)})
-    update: ShopUpdate | FeedError
+    update: shops_intake.WebhookContent | FeedError
     try:
         adapter.check_topic(headers)
         check_media_type(request, headers, allowed=(observations.JSON,))

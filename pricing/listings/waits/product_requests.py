@@ -1,4 +1,4 @@
-"""Queues and paces the checks in which we ask a followed WooCommerce shop for the products that wait.
+"""Queues and paces the checks in which we ask a followed shop for the products that wait.
 
 A shop has one queued check at a time, which all its waiting products share. Each request moves `products_paced_until`
 on by the steady pace. While that is at most BURST ahead, the next check begins at once. So a busy shop keeps a part of

@@ -129,7 +129,7 @@ class ModelShop:
     def pass_minutes(self, minutes: float, *, runs_job: bool = True) -> None:
         """Ages the waits, the unused webhooks and the next checks, and runs the job that looks after them."""
         passed = timedelta(minutes=minutes)
-        ListWait.objects.update(began_at=F("began_at") - passed, asked_at=F("asked_at") - passed)
+        ListWait.objects.update(**{column: F(column) - passed for column in ("began_at", "asked_at", "checked_at")})
         checks = Delivery.objects.filter(subscription__name__in=("product-checking", "source-checking"))
         checks.update(visible_at=F("visible_at") - passed)
         age_host(passed)

@@ -197,7 +197,9 @@ class WooCommerceShop(ModelShop):
             if product.status == "publish":
                 paths.append(f"/product/{product.handle}/")
                 for path in (paths[-1], f"{BY_ID}{product.id}"):
-                    self.site.shows(path, self._write_page(product), headers={"Content-Type": "text/html; charset=utf-8"})
+                    self.site.shows(
+                        path, self._write_page(product), headers={"Content-Type": "text/html; charset=utf-8"}
+                    )
         self.publish_sitemap(paths)
 
     def _write_page(self, product: Product) -> bytes:

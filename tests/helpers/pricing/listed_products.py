@@ -7,12 +7,9 @@ from decimal import Decimal
 import pytest
 from django.utils import timezone
 
-from pricing.following.shops.webhook_fields import ShopUpdate
-from pricing.following.webhooks.updates import record_update
 from pricing.listings import recording, state
-from pricing.listings.waits.appearances import Appearance
 from pricing.models import AnyOffer, Listing, Merchant, PriceSource
-from pricing.names.listed import ListedPrice, PricePair, read_listing
+from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cast import NOW
 
 MONTROSE = "Ch. Montrose 2016 75cl"
@@ -33,10 +30,6 @@ def money(amount):
     return None if amount is None else Decimal(amount)
 
 
-def pair(as_entered=None, shown=None, *, discounted=None):
-    return PricePair(money(as_entered), money(shown), money(discounted))
-
-
 def sent(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, **fields):
     """Returns a price. `details` are the further arguments of `read_listing`, and `fields` those of the price."""
     read = read_listing(title, **(details or {}))
@@ -48,7 +41,7 @@ def product(price=30, title=MONTROSE, *, id_=PRODUCT, **fields):
     return sent(price, title, id_=id_, system_id=id_, **fields)
 
 
-def stored(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, pair=None, **columns):
+def stored(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, **columns):
     """Returns a listing that is not in the database."""
     read = read_listing(title, **(details or {}))
     values = {
@@ -64,7 +57,6 @@ def stored(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, pair=N
         "handle": "",
         "matched_by": "name" if columns.get("wine") or columns.get("wine_id") else "",
         **state.detail_values(read),
-        **dict(zip(state.PAIR_COLUMNS, pair or PricePair(), strict=True)),
     }
     return Listing(**(values | columns))
 
@@ -73,10 +65,6 @@ def saved(*arguments, **columns):
     listing = stored(*arguments, **columns)
     listing.save()
     return listing
-
-
-def appearance(price, title=MONTROSE, *, is_entered=False):
-    return Appearance.of_price(sent(price, title), is_entered=is_entered)
 
 
 def record(merchant, *prices, **arguments):
@@ -95,20 +83,6 @@ def follow(merchant, kind=PriceSource.Kind.WOOCOMMERCE, **columns):
     return PriceSource.objects.create(
         address="https://shop.example", merchant=merchant, kind=kind, followed_at=timezone.now(), **columns
     )
-
-
-def entered(price, title=MONTROSE, *, shown=None, discounted=None, **fields):
-    """Returns the price of a WooCommerce product as a webhook or an export has it."""
-    return product(price, title, pair=pair(price, shown, discounted=discounted), **fields)
-
-
-def listed(price, title=MONTROSE, *, discounted=None, **fields):
-    """Returns that price as the shop's list has it."""
-    return product(discounted or price, title, pair=pair(None, price, discounted=discounted), **fields)
-
-
-def send_webhook(merchant, price, **fields):
-    record_update(merchant, ShopUpdate([price], None, price.occurred_at, **fields), {}, max(price.occurred_at, NOW))
 
 
 def describe_offer(offer):

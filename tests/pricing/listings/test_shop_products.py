@@ -5,7 +5,7 @@ import pytest
 from pricing.listings import removal, shop_products
 from pricing.models import Listing
 from tests.helpers.cast import NOW
-from tests.helpers.pricing.listed_products import PALMER, case, pair, product, record, saved, sent
+from tests.helpers.pricing.listed_products import PALMER, case, product, record, saved, sent
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 VARIANT, OTHER_VARIANT = "shopify/1/11", "shopify/1/12"
@@ -24,7 +24,6 @@ def variant(*arguments, **fields):
         case("the list finds the export's handle", EXPORTED, variant(handle="montrose/75cl"), True),
         case("the export finds the list's handle", LISTED, sent(**EXPORTED), True),
         case("the list finds the system ID", BOTH, variant(handle="renamed/75cl"), True),
-        case("an export without system IDs finds its own ID", {"id_": "SKU-1"}, sent(id_="SKU-1", pair=pair(30)), True),
         case("a new product has got the handle", LISTED, product(id_="shopify/2/21", handle="montrose/75cl"), False),
         case("an export has another SKU for the handle", EXPORTED, sent(id_="SKU-2", handle="montrose/75cl"), False),
         case("the SKU and the bottle of an export", EXPORTED, variant(handle="renamed", sku="SKU-1"), True),
@@ -58,13 +57,13 @@ def test_a_row_finds_the_listing_of_its_product_and_no_other(merchant, columns, 
 
 def test_a_listing_from_before_system_ids_is_found_by_its_source_id(merchant):
     listing = saved(id_=VARIANT)
-    assert shop_products.load_by_system_id(merchant.pk, [VARIANT]) == {VARIANT: listing}
+    assert shop_products.lock_by_system_id(merchant, [VARIANT]) == {VARIANT: listing}
     assert shop_products.find_for_file(merchant, [sent(id_="SKU-1", system_id=VARIANT)], now=NOW) == {"SKU-1": listing}
 
 
 def test_a_listing_with_the_id_of_an_export_is_found_by_its_system_id(merchant):
     listing = saved(**BOTH)
-    assert shop_products.load_by_system_id(merchant.pk, [VARIANT]) == {VARIANT: listing}
+    assert shop_products.lock_by_system_id(merchant, [VARIANT]) == {VARIANT: listing}
 
 
 @pytest.mark.parametrize(

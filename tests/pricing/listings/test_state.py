@@ -5,7 +5,7 @@ from copy import copy
 import pytest
 
 from pricing.listings import state
-from tests.helpers.pricing.listed_products import MONTROSE, PALMER, at, case, pair, sent, stored
+from tests.helpers.pricing.listed_products import MONTROSE, PALMER, at, case, sent, stored
 
 UNCLEAR = "Ch. Montrose 2016 OWC"
 
@@ -139,19 +139,6 @@ def test_a_row_of_a_file_shows_that_its_listing_is_not_missing():
 def test_the_bottles_on_sale_count_from_when_their_number_was_first_sent(new, quantity, minutes):
     listing = update(stored(quantity=6, counted_at=at(0)), new)
     assert (listing.quantity, listing.counted_at) == (quantity, at(minutes))
-
-
-@pytest.mark.parametrize(
-    ("listing", "price"),
-    [
-        case("no discount", stored(30, pair=pair(25, 30)), 30),
-        case("a discount", stored(24, pair=pair(25, 30, discounted=24)), 30),
-        case("a price that is not the discounted one", stored(28, pair=pair(25, 30, discounted=24)), 28),
-        case("sold out", stored(None, pair=pair(25, 30)), None),
-    ],
-)
-def test_the_shops_own_price_is_that_before_a_plugins_discount(listing, price):
-    assert state.own_price(listing) == price
 
 
 @pytest.mark.parametrize("title", [MONTROSE, "Krug Grande Cuvée NV", "Ch. Montrose", "Ch. Montrose 2016 6x75cl"])

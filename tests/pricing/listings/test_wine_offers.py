@@ -159,7 +159,7 @@ def test_no_listing_takes_over_the_offer_of_a_retired_wine(merchant, wine):
 )
 def test_a_lapsed_offer_waits_for_the_answer_about_its_product_whatever_another_says(merchant, wine, in_stock, kept):
     record(merchant, product(25), product(30, id_=SECOND))
-    ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=NOW, entered_price=26)
+    ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=NOW)
     removal.lapse(merchant, [Listing.objects.get(source_id=PRODUCT)], reason="unconfirmed", now=NOW)
     [result] = record(merchant, product(29, id_=SECOND, minutes=1, in_stock=in_stock))
     assert (result.kept, only_offer()) == (kept, LAPSED)

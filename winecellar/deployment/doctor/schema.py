@@ -28,8 +28,16 @@ KEPT_COLUMNS = {
     "pricing_wine": {"names", "words"},
     # Remove after 0.16.0, with the columns: 0.15.0 reads them.
     "pricing_cataloguefile": {"lapsing", "lapsing_listings"},
-    "pricing_listing": {"is_pair_assumed"},
-    "pricing_listwait": {"discounted_price", "has_new_details"},
+    "pricing_listing": {"is_pair_assumed", "entered_price", "discounted_price"},
+    "pricing_listwait": {
+        "discounted_price",
+        "has_new_details",
+        "replaced",
+        "outdated",
+        "entered_price",
+        "displayed_price",
+    },
+    "pricing_variableproduct": {"is_sold", "changed_at"},
 }
 # What REINDEX CONCURRENTLY appends to the new index, and later to the old one. It adds a number if the name is taken.
 REINDEX_COPY = re.compile(r"_cc(new|old)\d*$")

@@ -2,6 +2,7 @@
 
 facts                     finds the product's table of facts
 woocommerce_form          finds WooCommerce's variations
+woocommerce_discounts     reads a plugin's discount in `woocommerce_price_html`; also for lists
 prestashop_form           finds the options of a PrestaShop page, which has only one combination
 prestashop_combinations   joins such pages
 attributes                reads facts and options, with their `sizes`; also for lists, webhooks and exports

@@ -24,6 +24,7 @@ from pricing.following.product_pages.markup.prices import PLAIN, read_amounts
 from pricing.following.product_pages.product import ATTRIBUTES, Variant
 from pricing.following.product_pages.variants.attributes import Attribute, read_attributes
 from pricing.following.product_pages.variants.names import name_variation
+from pricing.following.product_pages.variants.woocommerce_discounts import find_listed_discount
 from pricing.following.product_pages.visible.amounts import ShownPrices
 from pricing.following.product_pages.visible.own_part import OwnPart
 from pricing.following.product_pages.visible.product_area import ProductArea, area_of
@@ -63,7 +64,7 @@ def read_variations(
     variants = []
     for variation in _decode(attribute(form, "data-product_variations")):
         chosen = _read_choices(variation)
-        price, terms, caption = _read_price(variation, area)
+        price, terms, caption = _read_price(variation, area, product.currency)
         options = [fields.read(name, value) for name, value in chosen.items()]
         described = read_attributes(product.name, options=options, facts=[*fields.all(), *facts], price_words=caption)
         name, minimum = name_variation(product.name, described), text_of(variation.get("min_qty"))
@@ -134,17 +135,23 @@ class _OptionLists:
         return self._labels.get(name) or unquote(name).removeprefix(OPTION_PREFIX).removeprefix("pa_").replace("-", " ")
 
 
-def _read_price(variation: Node, page_area: ProductArea) -> tuple[Decimal | None, StatedTerms, str]:
+def _read_price(variation: Node, page_area: ProductArea, currency: str) -> tuple[Decimal | None, StatedTerms, str]:
     """Returns the price, its terms and its words. If all variations have one price, only the page shows them."""
-    text = text_of(variation.get("display_price"))
-    amounts = read_amounts(text) if PLAIN.fullmatch(text) else []
-    if not amounts:
+    own = _read_amount(variation.get("display_price"))
+    if own is None:
         return None, NO_TERMS, ""
     price_html = text_of(variation.get("price_html"))
+    regular = _read_amount(variation.get("display_regular_price")) or own
+    amount = find_listed_discount(own, regular, currency, price_html) or own
     area = area_of(price_html) if price_html else page_area
-    price, terms = read_price_terms(amounts[0], area) or (amounts[0], split_terms(clean_text(price_html))[0])
-    shown = area.find(amounts[0])
+    price, terms = read_price_terms(amount, area) or (amount, split_terms(clean_text(price_html))[0])
+    shown = area.find(amount)
     return price, terms, shown.caption if shown else ""
+
+
+def _read_amount(value: object) -> Decimal | None:
+    text = text_of(value)
+    return next(iter(read_amounts(text)), None) if PLAIN.fullmatch(text) else None
 
 
 def _link(url: str, chosen: dict[str, str]) -> str:

@@ -7,6 +7,7 @@ import gzip
 import io
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import chain, islice, takewhile
 
@@ -108,6 +109,19 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
     spent = pacing.time_for(read_before + visits.requests + (sitemap.files if sitemap else 0))
     due_at, early_at = pacing.next_checks(not_before=max(began_at + spent, now + pause), now=now)
     missed_market = describe_missed_market(source.address, website_of(source.url) + source.folder)
+    return replace(
+        list_known(source, visits),
+        due_in=due_at - now,
+        early_in=early_at - now,
+        note=" ".join(filter(None, [missed_market, *_describe_pass(source, pacing, daily), problem])),
+        interruption=interruption,
+        has_unread_pages=pacing.has_unread_pages(),
+    )
+
+
+def list_known(source: PriceSource, visits: Visits) -> PriceList:
+    """Returns the list of what we have last read on each page."""
+    now = timezone.now()
     return PriceList(
         Kind.SITEMAP,
         source.url,
@@ -116,11 +130,8 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         charset="utf-8",
         folder=source.folder,
         facts=ShopFacts(delivers_to=list(visits.delivers_to)) if visits.delivers_to else ShopFacts(),
-        due_in=due_at - now,
-        early_in=early_at - now,
-        note=" ".join(filter(None, [missed_market, *_describe_pass(source, pacing, daily), problem])),
-        interruption=interruption,
-        has_unread_pages=pacing.has_unread_pages(),
+        read_at=now,
+        has_unread_pages=bool(source.file and (source.file.settings or {}).get("has_unread_pages")),
         first_readable=sorted(visits.first_readable),
         fresh_ids=_list_fresh_ids(source),
     )

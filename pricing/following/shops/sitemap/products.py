@@ -15,7 +15,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from pricing import labels
-from pricing.constants import TAX_UNKNOWN
+from pricing.constants import PAGE_PREFIX, TAX_UNKNOWN
 from pricing.following.product_pages.addresses import chosen_options, options_in
 from pricing.following.product_pages.document import respace
 from pricing.following.product_pages.markup.prices import are_near
@@ -30,7 +30,6 @@ from pricing.names.matching import SoughtWine, describe_listing
 from pricing.names.rewording import is_reworded
 from pricing.names.stated_terms import StatedTerms, split_title
 
-PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
 NAMES = ""  # the key in `SitemapPage.taxes`, which no product has, of the present names by the first ones
 NEVER_CLEAR = "??"  # the identity of a listing whose variant was in doubt from its first reading
@@ -93,11 +92,11 @@ def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:
-    return f"{PREFIX}{page_key}/{blake2b(listing.key.encode(), digest_size=6).hexdigest()}"
+    return f"{PAGE_PREFIX}{page_key}/{blake2b(listing.key.encode(), digest_size=6).hexdigest()}"
 
 
 def page_of_listing(source_id: str) -> str:
-    return source_id.removeprefix(PREFIX).partition("/")[0]
+    return source_id.removeprefix(PAGE_PREFIX).partition("/")[0]
 
 
 def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:

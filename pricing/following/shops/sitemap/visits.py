@@ -7,6 +7,7 @@ the reason, and read as often as any other.
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Iterable
 from datetime import timedelta
@@ -22,6 +23,7 @@ from pricing.fetching.robots import LONGEST_CRAWL_DELAY
 from pricing.following.product_pages.doubts import find_doubt
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError
 from pricing.following.product_pages.reader import read_product
+from pricing.following.shops import woocommerce
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.following.shops.product_downloads import ProductDownloader
 from pricing.following.shops.sitemap.pages import page_key
@@ -44,14 +46,15 @@ MAX_FAILED_PAGES = 3  # in a row, before we test whether the shop works
 MAX_FAILURES = 3  # server errors of a page in a row, before its offers end
 MAX_PAGE_REFUSALS = 4  # then we go on with another page, since the shop may refuse only this one
 FORBIDDEN = (401, 403, 451)
+_POST_ID = re.compile(rb"<body\b[^<>]{0,2000}?\bpostid-([0-9]{1,20})")  # WordPress names its ID in a class
 PageError = FetchError | UnreadablePageError
 
 
 class Visits:
     """The pages of one check.
 
-    `visited` counts those that we have asked for, `answered` those that the shop has sent, and `products` those with a
-    product. `requests` also counts their other combinations.
+    `visited` counts those that we have asked for, `answered` those that the shop has sent, `products` those with a
+    product, and `missing` the named ones that have gone. `requests` also counts their other combinations.
     """
 
     def __init__(self, source: PriceSource) -> None:
@@ -60,7 +63,7 @@ class Visits:
         self._failed: list[tuple[SitemapPage, PageError]] = []
         self._walk = Walk(source) if source.follows_links else None
         self._last_error = ""
-        self.visited = self.requests = self.answered = self.products = 0
+        self.visited = self.requests = self.answered = self.missing = self.products = 0
         self.delivers_to: set[str] = set()
         self.first_readable: set[str] = set()  # IDs of listings that were on sale before we could read their prices
 
@@ -71,6 +74,21 @@ class Visits:
         except HostBusyError:  # With a long Crawl-delay, no second page can be read.
             self._store_failures()
             raise
+
+    def read_named(self, key: str) -> list[PageListing]:
+        """Reads a page that a webhook has named, and returns its listings. Raises FetchError or HostBusyError."""
+        page = self._pages.filter(url_hash=key).first()
+        if page is None:
+            return []
+        if error := self._visit(page, adds_time=True):
+            is_given_up = page.failures >= MAX_FAILURES or isinstance(error, DisallowedError)
+            if isinstance(error, FetchError) and not (error.is_missing or is_given_up):
+                raise error
+            self.missing += 1
+            self._store_failure(page, error)
+            return []
+        page.refresh_from_db()
+        return load_listings(page.products, page.taxes, page.doubts, page.tags)
 
     def describe_obstacle(self) -> str:
         """Returns what may have kept us from the shop's products, or ""."""
@@ -94,10 +112,10 @@ class Visits:
             self._test_shop()
         self._store_failures()
 
-    def _visit(self, page: SitemapPage) -> PageError | None:
+    def _visit(self, page: SitemapPage, *, adds_time: bool = False) -> PageError | None:
         """Stores the page's products, or returns why it has none. Raises if the shop is busy or forbids everything."""
         self.visited += 1
-        downloader = ProductDownloader(self._source, max_crawl_delay=LONGEST_CRAWL_DELAY)
+        downloader = ProductDownloader(self._source, max_crawl_delay=LONGEST_CRAWL_DELAY, adds_time=adds_time)
         try:
             with downloader:
                 changes = self._read_page(page, downloader)
@@ -120,7 +138,7 @@ class Visits:
         return None
 
     def _read_page(self, page: SitemapPage, downloader: ProductDownloader) -> dict[str, Any]:
-        download = downloader.get(page.url, etag=page.etag if page.doubts == {} else "")
+        download = downloader.get(page.url, etag=page.etag if page.doubts == {} and page.system_id is not None else "")
         self.answered += 1
         if self._is_elsewhere(page, download.url):
             raise UnreadablePageError(labels.NO_PRODUCT)
@@ -135,7 +153,9 @@ class Visits:
         # Some shops mark up a category as a product, with the range of its prices.
         if self._walk and (self._walk.is_start(page) or not any(listing.is_current for listing in listings)):
             self._walk.follow_links(page, download)
-        return {**dump_listings(listings), "etag": downloader.etag}
+        post_id = _POST_ID.search(download.body)
+        system_id = woocommerce.system_id(post_id[1].decode()) if post_id else page.system_id or ""
+        return {**dump_listings(listings), "etag": downloader.etag, "system_id": system_id}
 
     def _read_listings(self, page: SitemapPage, download: Download, downloader: ProductDownloader) -> list[PageListing]:
         before = load_listings(page.products, page.taxes, page.doubts, page.tags)

@@ -31,7 +31,7 @@ def find_other_sender(headers: Mapping[str, str], *, list_url: str) -> str:
         sender = _describe_site(address)
     except ValueError:
         sender = ""
-    if sender == _describe_site(_find_home(list_url)):
+    if sender == _describe_site(find_home(list_url)):
         return ""
     shown: str = replace_unstorable(sender or address)
     return shown[:LONGEST_ADDRESS]
@@ -42,7 +42,7 @@ def _decode_header(value: str) -> str:
     return value.encode("latin-1", errors="replace").decode(errors="replace")
 
 
-def _find_home(list_url: str) -> str:
+def find_home(list_url: str) -> str:
     """Returns a list's address up to its API, which is at /wp-json, /index.php/wp-json or /index.php?rest_route=."""
     parts = urlsplit(to_ascii(list_url))
     path = parts.path

@@ -18,8 +18,8 @@ from pricing.fetching.client import Download
 from pricing.following.shops import woocommerce
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.price_lists import NoPriceListError, PageCache, pack_products
-from pricing.following.shops.woocommerce import price_list
-from pricing.models import CatalogueSettings, PriceSource, VariableProduct
+from pricing.following.shops.woocommerce import price_list, variations
+from pricing.models import CatalogueSettings, PriceSource
 from pricing.money.number_format import NumberStyle
 from pricing.names.listed import ListedPrice
 
@@ -27,11 +27,9 @@ Product = Mapping[str, Any]
 
 
 class ProductAnswer(NamedTuple):
-    """What a shop shows of the products in `asked`. It does not show those in `missing`. Both have system IDs."""
+    """What a shop shows of the products that we have asked for."""
 
-    asked: Sequence[str]
     prices: list[ListedPrice]
-    missing: set[str]
     read_at: datetime
 
 
@@ -58,15 +56,14 @@ def read(source: PriceSource, downloader: Downloader, system_ids: Sequence[str])
     Raises FetchError, HostBusyError or UnreadableFileError, and NoPriceListError if the shop ignores which we ask for.
     """
     products = list(_download(source, downloader, system_ids))
-    shown = {_system_id(product) for product in products}
     prices = _read_prices(source, products, downloader.began_at)
-    return ProductAnswer(system_ids, prices, set(system_ids) - shown, downloader.began_at)
+    return ProductAnswer(prices, downloader.began_at)
 
 
 def _download(source: PriceSource, downloader: Downloader, system_ids: Collection[str]) -> Iterator[Product]:
     """Yields those of the products that every customer can find. For a variation, only its product tells that."""
     cache = PageCache(downloader)
-    parent_ids = _find_parents(source, system_ids)
+    parent_ids = variations.find_products(source.merchant_id, system_ids)
     product_ids = {parent_ids.get(system_id, system_id) for system_id in system_ids}
     products = _include(source, cache, price_list.IN_CATALOGUE, product_ids)
 
@@ -79,16 +76,6 @@ def _download(source: PriceSource, downloader: Downloader, system_ids: Collectio
 
     variation_ids = {each for each, parent_id in parent_ids.items() if woocommerce.product_id(parent_id) in parents}
     yield from price_list.complete_variations(_include(source, cache, price_list.VARIATIONS, variation_ids), parents)
-
-
-def _find_parents(source: PriceSource, system_ids: Collection[str]) -> dict[str, str]:
-    """Returns the system ID of the product of each variation among these."""
-    families = VariableProduct.objects.filter(merchant=source.merchant_id, variations__has_any_keys=list(system_ids))
-    parent_ids = {}
-    for parent_id, variations in families.values_list("source_id", "variations"):
-        for system_id in variations.keys() & system_ids:
-            parent_ids[system_id] = parent_id
-    return parent_ids
 
 
 def _include(source: PriceSource, cache: PageCache, query: str, system_ids: Collection[str]) -> list[dict[str, Any]]:

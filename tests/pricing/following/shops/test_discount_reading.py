@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.following.shops.woocommerce.discounts import find_listed_discount
+from pricing.following.product_pages.variants.woocommerce_discounts import find_listed_discount
 from tests.helpers.catalogues.reading import whole
 from tests.helpers.catalogues.woocommerce import woo
 

@@ -59,7 +59,7 @@ def test_the_list_tells_at_once_whether_a_webhooks_discount_is_for_all(site, ent
     shop.discount, shop.account = for_all, Viewer(shop.tax_factor, 20)
     shop.report_product(wine)
     assert shop.offers() == {BOTTLE: 48}
-    assert (emailed(shop), ListWait.objects.get().is_urgent) == (emails, False)
+    assert (emailed(shop), ListWait.objects.get().is_unanswered) == (emails, False)
 
 
 @gross_and_net
@@ -166,7 +166,7 @@ def test_a_discount_ends_although_the_shops_own_price_has_taken_its_amount(site)
 
     shop.discount, wine.variants[0].regular = 0, Decimal("38.40")
     shop.check()
-    assert Listing.objects.values_list("shown_price", "discounted_price").get() == (Decimal("38.40"), None)
+    assert Listing.objects.values_list("shown_price", "price").get() == (Decimal("38.40"), Decimal("38.40"))
 
 
 @pytest.mark.parametrize(("entered", "vat", "price"), [(35, "1.2", 42), (50, "1.2", 60), (40, "1.19", 48)])

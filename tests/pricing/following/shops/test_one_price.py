@@ -215,7 +215,6 @@ def test_a_price_that_was_held_without_vat_is_not_released_as_it_is(site):
     )
     shop.has_location = False
     shop.report_creation(draft)
-    Listing.objects.update(entered_price=None)  # as 0.8.0 has stored it
     shop.follow()
     draft.status = "publish"
     shop.report_product(draft)

@@ -286,9 +286,7 @@ def test_a_check_that_was_lost_is_queued_again(site):
 def test_a_wait_that_was_stored_without_a_request_is_answered(site):
     shop = followed(site, wine := simple(11, 1, 30), tax_factor="1.2")
     wine.variants[0].regular = Decimal(20)
-    ListWait.objects.create(
-        merchant=shop.merchant, system_id="woocommerce/11", began_at=timezone.now(), entered_price=20, is_urgent=True
-    )
+    ListWait.objects.create(merchant=shop.merchant, system_id="woocommerce/11", began_at=timezone.now())
     shop.pass_minutes(0)
     assert (asked(site), shop.offers()[BOTTLE]) == (["11"], 24)
 

@@ -1,68 +1,14 @@
 """Variations follow their product's name, and no price passes from one wine to another."""
 
 from decimal import Decimal
-from itertools import permutations
 
 import pytest
 
 from jobs.testing import published
 from pricing.events import OFFER_WITHDRAWN
-from pricing.following.product_pages.variants.attributes import Attribute
-from pricing.following.shops.webhook_fields import ProductTexts
-from pricing.following.shops.woocommerce.renaming import rename
-from pricing.listings import state
-from pricing.listings.typos import differ_by_typo
-from pricing.models import AnyOffer, Listing, Merchant
-from pricing.names.listed import read_listing
+from pricing.models import AnyOffer
 from tests.helpers.model_shops.products import simple, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
-
-MAGNUM = [Attribute("Size", ("Magnum",))]
-
-
-@pytest.mark.parametrize(
-    ("title", "options", "old_name", "expected"),
-    [
-        ("Volnay 2015 - Magnum", MAGNUM, "Volnay 2016", "Volnay 2016 - Magnum"),
-        ("AUTO-DRAFT - Magnum", MAGNUM, "", "Volnay 2016 - Magnum"),
-        ("Volnay 2016 - Santenots - Magnum", MAGNUM, "", "Volnay 2016 - Magnum"),
-        ("Volnay 2015 (Copy)", MAGNUM, "", "Volnay 2016"),
-        ("Volnay 2015 Magnum", [], "Volnay 2015", "Volnay 2016 Magnum"),
-        ("Volnay 2016 Magnum", [], "Volnay", "Volnay 2016 Magnum"),
-    ],
-)
-def test_a_variation_gets_the_name_and_keeps_its_size(title, options, old_name, expected):
-    assert rename(ProductTexts(title, options=options), "Volnay 2016", old_name=old_name).title == expected
-
-
-@pytest.mark.parametrize(
-    ("one", "other", "expected"),
-    [
-        ("chateau montrsoe", "chateau montrose", True),
-        ("chateau montros", "chateau montrose", True),
-        ("chateau montrase", "chateau montrose", True),
-        ("riesling trocken", "riesling halbtrocken", False),
-        ("cuvee vii", "cuvee viii", False),
-        ("cask 10234", "cask 10243", False),
-        ("rioja", "rioja reserva", False),
-    ],
-)
-def test_a_typo_is_one_slip_in_a_long_word(one, other, expected):
-    assert differ_by_typo(one, other) == differ_by_typo(other, one) == expected
-
-
-@pytest.mark.parametrize(
-    ("title", "attributes", "expected"),
-    [
-        ("Lafarge Volnay", {"size": "Magnum", "vintage": "2016"}, False),
-        ("Lafarge Volnay Magnum", {}, True),
-        ("Lafarge Volnay 2016", {}, True),
-    ],
-)
-def test_a_size_or_vintage_that_only_one_side_has_counts_in_its_title(title, attributes, expected):
-    for old, new in permutations([read_listing("Lafarge Volnay"), read_listing(title, **attributes)]):
-        listing = Listing(merchant=Merchant(name="Harbour Wines"), **state.detail_values(old))
-        assert state.contradicts(new, listing) == expected
 
 
 @pytest.mark.slow

@@ -70,6 +70,7 @@ def test_nothing_is_asked_of_a_shop_that_has_been_deleted(merchant):
 @pytest.mark.parametrize(("kind", "command"), [("woocommerce", CHECK_PRODUCTS), ("shopify", CHECK_SOURCE)])
 def test_a_shop_is_asked_again_in_the_way_that_its_system_allows(merchant, kind, command):
     follow(merchant, kind)
+    ListWait.objects.create(merchant=merchant, system_id=PRODUCT, began_at=NOW)
     list_waits.ask_again(merchant, now=NOW)
     assert list_commands() == [command]
 

@@ -35,8 +35,8 @@ def reprice(shop, product, price):
     shop.report_variant(product, product.variants[0])
 
 
-def count_urgent():
-    return ListWait.objects.filter(is_urgent=True).count()
+def count_unanswered():
+    return ListWait.objects.filter(is_unanswered=True).count()
 
 
 def test_a_failed_reading_is_repeated_within_minutes(site):
@@ -48,7 +48,7 @@ def test_a_failed_reading_is_repeated_within_minutes(site):
             shop.pass_minutes(3)
     assert (shop.offers(), shop.source.failures) == ({}, 2)
     shop.pass_minutes(5)
-    assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
+    assert (shop.offers(), count_unanswered()) == (shop.best_prices(), 0)
 
 
 def test_the_waits_of_a_shop_outlast_a_pause_and_end_when_it_is_removed(site):
@@ -56,7 +56,7 @@ def test_the_waits_of_a_shop_outlast_a_pause_and_end_when_it_is_removed(site):
     services.pause(source=shop.source, now=timezone.now())
     reprice(shop, wine, 25)
     shop.pass_minutes(0)
-    assert count_urgent() == 1
+    assert count_unanswered() == 1
 
     services.remove(source=shop.source, now=timezone.now())
     shop.pass_minutes(0)
@@ -86,7 +86,7 @@ def test_a_cached_list_undoes_no_webhook_and_is_read_again(site, system):
         shop.check()
     assert (shop.offers().keys(), shop.offers()[ShopWine(4)]) == ({BOTTLE, ShopWine(4)}, 35)
     shop.pass_minutes(5)
-    assert (shop.offers(), count_urgent()) == (shop.best_prices(), 0)
+    assert (shop.offers(), count_unanswered()) == (shop.best_prices(), 0)
 
 
 @pytest.mark.expensive
@@ -138,7 +138,7 @@ def test_a_complete_list_ends_an_offer_that_has_outlived_its_listing_but_none_fr
 def test_a_doubt_that_is_stored_without_a_wait_is_settled_by_the_next_list(site):
     shop = followed(site, wine := simple(11, 1, 45), tax_factor="1.2")
     wine.variants[0].regular = Decimal(35)
-    Listing.objects.update(entered_price=35, shown_price=None, price_digest=None)
+    Listing.objects.update(shown_price=None, price_digest=None)
     shop.check()
     assert shop.offers() == {BOTTLE: 42}
 

@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from pricing.following.sources import product_checks, services
-from pricing.listings.waits import doubted_prices
+from pricing.listings.waits import lapses
 from pricing.models import AnyOffer, CatalogueSettings, Wine
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
@@ -145,23 +145,23 @@ def reprice(shop, entered):
 def test_a_rise_that_arrives_while_we_handle_the_first_failure_hides_the_offer(site, monkeypatch):
     shop = open_refusing_shop(site)
     shop.report_product(shop.products[1])
-    lapse = doubted_prices.lapse_unconfirmed
+    lapse = lapses.lapse_if_silent
     offers = []
 
     def lapse_and_raise_price(*arguments, **options):
-        monkeypatch.setattr(doubted_prices, "lapse_unconfirmed", lapse)
+        monkeypatch.setattr(lapses, "lapse_if_silent", lapse)
         lapse(*arguments, **options)
         reprice(shop, 48)
         offers.append(shop.offers().get(BOTTLE))
 
-    monkeypatch.setattr(doubted_prices, "lapse_unconfirmed", lapse_and_raise_price)
+    monkeypatch.setattr(lapses, "lapse_if_silent", lapse_and_raise_price)
     site.in_front = lambda _: Answer(status=502)
     product_checks.check_products(shop.source.pk)
     assert offers == [None]
 
 
 def test_many_offers_lapse_in_several_transactions_so_that_other_shops_can_write(site, monkeypatch):
-    monkeypatch.setattr(doubted_prices, "WINES_PER_LAPSE", 2)
+    monkeypatch.setattr(lapses, "WINES_PER_LAPSE", 2)
     shop = open_refusing_shop(site, simple(13, 3, 60), simple(14, 1, 70), simple(15, 5, 80))
     for product in shop.products[:4]:
         shop.report_product(product)

@@ -15,11 +15,11 @@ from itertools import pairwise
 
 from pricing.following.product_pages.checks.members_and_codes import MAX_REDUCTION, has_condition
 from pricing.following.product_pages.checks.reductions import PERCENTAGE
+from pricing.following.product_pages.variants.woocommerce_price_html import list_prices, list_struck, read_area
 from pricing.following.product_pages.visible.amounts import AmountKind, ShownPrice
 from pricing.following.product_pages.visible.product_area import MAX_HTML_LENGTH, ProductArea
 from pricing.following.product_pages.wording import shop_words
 from pricing.following.product_pages.wording.captions import remove_known_words, shown_packing, without_amount
-from pricing.following.shops.woocommerce.price_html import list_prices, list_struck, read_area
 from pricing.money.amount_text import NUMBER, amount_of
 from pricing.money.currency_marks import currencies_of
 from pricing.money.tax_rates import round_to_cent
@@ -31,7 +31,7 @@ _SUFFIX = re.compile(r'<small class="woocommerce-price-suffix\b.*?</small>', re.
 
 
 def find_listed_discount(own: Decimal, regular: Decimal, currency: str, price_html: str) -> Decimal | None:
-    """Returns the lower price that replaces `own` in a shop's list, whose fields have the same VAT as `price_html`."""
+    """Returns the lower price that replaces `own` in a list or a page's form. It has the VAT of `price_html`."""
     area = _read_without_suffix(price_html)
     if {round_to_cent(own), round_to_cent(regular)}.isdisjoint(list_struck(area)):
         return None
