@@ -15,6 +15,7 @@ from tests.helpers.cast import NOW
 from tests.helpers.feeds.client import nothing_written, refusal, unreadable
 from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant, signature, woo_product
 from tests.helpers.feeds.webhooks import DELIVERY, PRODUCT, SIGNED, SYSTEMS
+from tests.helpers.pricing.listed_products import saved
 from tests.helpers.pricing.observed import load_rates, published
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -34,6 +35,10 @@ def shopify(document=None, **headers):
 
 def woo(document=None, **headers):
     return send("woocommerce", woo_product() if document is None else document, headers)
+
+
+def store_listing(id_):
+    saved(189, id_=f"woocommerce/{id_}", system_id=f"woocommerce/{id_}", wine_id="wn_4417", minutes=-1)
 
 
 def prices():
@@ -62,7 +67,7 @@ def test_one_delivery_id_with_another_body_is_another_delivery(system):
     send(system, PRODUCT[system], {})
     other = {"shopify": shopify_product(id=8), "woocommerce": woo_product(id=795)}[system]
     assert send(system, other, {}).json()["duplicate"] is False
-    assert Listing.objects.count() == FeedAnswer.objects.count() == 2
+    assert FeedAnswer.objects.count() == 2
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
@@ -123,37 +128,33 @@ def test_the_envelope_is_checked_as_everywhere(system, settings):
     assert nothing_written()
 
 
-@pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("none", [None, "", "0", "0.00", 0])
-def test_an_empty_or_zero_price_means_no_price(system, none):
-    product = {"shopify": shopify_product(shopify_variant(price=none)), "woocommerce": woo_product(price=none)}[system]
-    assert send(system, product, {}).json()["results"][0]["reason"] == "no price"
+def test_an_empty_or_zero_price_means_no_price(none):
+    product = shopify_product(shopify_variant(price=none))
+    assert send("shopify", product, {}).json()["results"][0]["reason"] == "no price"
     assert published() == []
 
 
-@pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("bad", ["12,50", "-1", "1e3", "12.345.6", True, ["1"], "$5", "1,600.00"])
-def test_an_invalid_price_is_unreadable(system, bad):
-    product = {"shopify": shopify_product(shopify_variant(price=bad)), "woocommerce": woo_product(price=bad)}[system]
-    field = {"shopify": "variants[0].price", "woocommerce": "price"}[system]
-    assert unreadable(send(system, product, {})) == ("invalid_price", field)
+def test_an_invalid_price_is_unreadable(bad):
+    product = shopify_product(shopify_variant(price=bad))
+    field = "variants[0].price"
+    assert unreadable(send("shopify", product, {})) == ("invalid_price", field)
     assert not Listing.objects.exists()
 
 
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_names_with_html_entities_match(system):
+def test_names_with_html_entities_match():
     cast.wine("4418", name="Château d'Yquem & Fils", producer="Château d'Yquem", vintage=2015)
     name = "Ch&acirc;teau d&#8217;Yquem &amp; Fils 2015 75cl"
-    product = {"shopify": shopify_product(title=name), "woocommerce": woo_product(name=name)}[system]
-    send(system, product, {})
+    product = shopify_product(title=name)
+    send("shopify", product, {})
     assert Listing.objects.get().wine_id == "wn_4418"
 
 
-@pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("broken", ["A cut emoji \ud83c", "NUL \x00"])
-def test_a_broken_character_in_a_text_does_not_cost_the_product(system, broken):
-    field = {"shopify": "body_html", "woocommerce": "description"}[system]
-    send(system, {**PRODUCT[system], field: broken}, {})
+def test_a_broken_character_in_a_text_does_not_cost_the_product(broken):
+    field = "body_html"
+    send("shopify", {**PRODUCT["shopify"], field: broken}, {})
     assert Listing.objects.get().wine_id == "wn_4417"
 
 
@@ -423,23 +424,9 @@ def test_a_variable_products_price_is_that_of_none_of_its_variations(type_):
 
 
 def test_a_product_that_becomes_variable_has_no_price_any_more():
-    woo()
-    Listing.objects.update(price=189)
+    store_listing(794)
     woo(woo_product(type="variable", variations=[795], date_modified_gmt="2026-03-14T10:00:00"))
     assert kept() == {"woocommerce/794": ("wn_4417", None)}
-
-
-def test_a_variation_is_named_by_its_options():
-    size = [{"id": 1, "name": "Size", "option": "Magnum"}]
-    magnum = cast.wine("4418", size_ml=1500)
-    product = woo_product(id=795, type="variation", parent_id=794, name="Ch. Montrose 2016", attributes=size)
-    woo(product, **{DELIVERY["woocommerce"]: "1"})
-    product = woo_product(id=796, type="variation", parent_id=794, name="Ch. Montrose 2016 - Magnum", attributes=size)
-    woo(product, **{DELIVERY["woocommerce"]: "2"})
-    assert {id_: wine for id_, (wine, _) in kept().items()} == {
-        "woocommerce/795": magnum.pk,
-        "woocommerce/796": magnum.pk,
-    }
 
 
 @pytest.mark.parametrize("status", ["draft", "private", "pending", "trash"])
@@ -449,9 +436,8 @@ def test_a_product_that_is_not_published_has_no_price(status):
 
 @pytest.mark.slow
 def test_a_deleted_product_is_gone_and_no_other():
-    woo()
-    woo(woo_product(id=7940))
-    Listing.objects.update(price=189)
+    store_listing(794)
+    store_listing(7940)
     answer = woo({"id": 794}, **{"X-WC-Webhook-Topic": "product.deleted"}).json()
     assert answer["results"] == [{"listing": "woocommerce/794", "applied": False, "reason": "gone"}]
     assert {id_: price for id_, (_, price) in kept().items()} == {"woocommerce/794": None, "woocommerce/7940": 189}
@@ -462,16 +448,8 @@ def test_an_invalid_time_is_unreadable(bad):
     assert unreadable(woo(woo_product(date_modified_gmt=bad))) == ("invalid_time", "date_modified_gmt")
 
 
-@pytest.mark.parametrize(
-    ("bad", "field"),
-    [
-        ({"name": 7}, "name"),
-        ({"attributes": "x"}, "attributes"),
-        ({"attributes": [7]}, "attributes"),
-        ({"attributes": [{"option": 7}]}, "attributes[0].option"),
-        ({"global_unique_id": 7}, "global_unique_id"),
-        ({"type": {}}, "type"),
-    ],
-)
-def test_an_invalid_woocommerce_product_is_unreadable(bad, field):
-    assert unreadable(woo(woo_product(**bad))) == ("invalid_product", field)
+@pytest.mark.parametrize("bad", [{"price": "12,50"}, {"name": 7}, {"attributes": "x"}, {"description": "NUL \x00"}])
+def test_the_prices_and_texts_of_a_woocommerce_product_stay_unread(bad):
+    answer = woo(woo_product(**bad)).json()
+    assert answer["results"] == [{"listing": "woocommerce/794", "applied": False, "reason": "shop not followed"}]
+    assert not Listing.objects.exists()

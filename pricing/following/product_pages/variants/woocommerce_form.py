@@ -61,10 +61,11 @@ def read_variations(
     if form is None:
         return []
     fields = _OptionLists(form)
+    page_price = next((each.html or "" for each in own_part.select("p.price")), "")
     variants = []
     for variation in _decode(attribute(form, "data-product_variations")):
         chosen = _read_choices(variation)
-        price, terms, caption = _read_price(variation, area, product.currency)
+        price, terms, caption = _read_price(variation, area, page_price, product.currency)
         options = [fields.read(name, value) for name, value in chosen.items()]
         described = read_attributes(product.name, options=options, facts=[*fields.all(), *facts], price_words=caption)
         name, minimum = name_variation(product.name, described), text_of(variation.get("min_qty"))
@@ -135,14 +136,16 @@ class _OptionLists:
         return self._labels.get(name) or unquote(name).removeprefix(OPTION_PREFIX).removeprefix("pa_").replace("-", " ")
 
 
-def _read_price(variation: Node, page_area: ProductArea, currency: str) -> tuple[Decimal | None, StatedTerms, str]:
+def _read_price(
+    variation: Node, page_area: ProductArea, page_price: str, currency: str
+) -> tuple[Decimal | None, StatedTerms, str]:
     """Returns the price, its terms and its words. If all variations have one price, only the page shows them."""
     own = _read_amount(variation.get("display_price"))
     if own is None:
         return None, NO_TERMS, ""
     price_html = text_of(variation.get("price_html"))
     regular = _read_amount(variation.get("display_regular_price")) or own
-    amount = find_listed_discount(own, regular, currency, price_html) or own
+    amount = find_listed_discount(own, regular, currency, price_html or page_price) or own
     area = area_of(price_html) if price_html else page_area
     price, terms = read_price_terms(amount, area) or (amount, split_terms(clean_text(price_html))[0])
     shown = area.find(amount)

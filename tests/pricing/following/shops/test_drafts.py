@@ -7,7 +7,10 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.testing import run_job
+from pricing.following.shops.webhook_fields import ShopUpdate
+from pricing.following.webhooks.updates import record_update
 from pricing.models import IN_CATALOGUE, Listing, Wine
+from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers import cast
 from tests.helpers.model_shops.products import simple, with_sizes
 from tests.helpers.model_shops.shop import bottle_of, watch_vintages
@@ -39,7 +42,7 @@ def test_a_duplicate_adds_no_wine_and_arrives_when_it_is_published(site, client,
     run_job("waiting-listings")
     assert Wine.objects.count() == 2
     staff(client, "view_listing")
-    assert "(Copy)" in client.get("/admin/pricing/listing/").text
+    assert ("(Copy)" in client.get("/admin/pricing/listing/").text) is (system is ShopifyShop)
     assert "(Copy)" not in client.get("/admin/pricing/listing/?state=waiting").text
 
     mail.outbox = []
@@ -79,8 +82,10 @@ def test_a_sold_out_product_gets_its_wine_from_the_list_or_a_webhook(site, syste
     shop.follow()
     assert listed_cuvees() == {1}
 
-    shop.report_product(reported)
-    shop.report_variant(reported, reported.variants[0])
+    shop.products.append(reported)
+    shop.report_creation(reported)
+    shop.settle()
+    shop.pass_minutes(15)
     assert (listed_cuvees(), shop.offers()) == ({1, 2}, {})
 
 
@@ -90,19 +95,29 @@ def test_a_public_product_without_a_price_gets_its_wine(site, system):
     shop = system(site, [simple(11, 1, 30), simple(12, 2, 0), sold_out := simple(13, 3, 0)])
     sold_out.variants[0].stock = 0
     shop.follow()
-    shop.report_product(simple(14, 4, 0))
+    shop.products.append(reported := simple(14, 4, 0))
+    shop.report_product(reported)
     shop.products.append(simple(15, 5, 0))
     shop.send_export()
     assert listed_cuvees() == {1, 2, 3, 4, 5}
+
+
+def store_as_0_10_did(shop, product):
+    """Stores the name and the link in the webhook of a sold-out product's first variant."""
+    variant, now = product.variants[0], timezone.now()
+    system_id, link = f"woocommerce/{variant.id}", {"url": shop.permalink(product, variant)}
+    listed = read_listing(product.name, size=variant.size)
+    price = ListedPrice(system_id, listed, None, "USD", now, system_id=system_id, offer_details=link)
+    record_update(shop.merchant, ShopUpdate([price], None, now), {}, now)
 
 
 def add_as_0_10_did(shop, product):
     """Stores a draft whose first variant has a wine that has never had an offer, and returns that wine."""
     variant = product.variants[0]
     variant.stock = 0
-    shop.report_variant(product, variant)
+    store_as_0_10_did(shop, product)
     product.status = "draft"
-    shop.report_creation(product)
+    store_as_0_10_did(shop, product)
     return Listing.objects.get(system_id=f"woocommerce/{variant.id}").wine
 
 
@@ -121,9 +136,9 @@ def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
     Bottle.objects.create(cellar=cellar, name="Mine", quantity=1, wine=wines["bottle"], linked_by="owner")
     Consumption.objects.create(cellar=cellar, name="Domaine Essai Cuvée 6", vintage=2019, quantity=1)
     drafts["sold out"].status = "publish"
-    shop.report_product(drafts["sold out"])
+    store_as_0_10_did(shop, drafts["sold out"])
     drafts["renamed"].status, drafts["renamed"].cuvee = "publish", 20
-    shop.report_product(drafts["renamed"])
+    store_as_0_10_did(shop, drafts["renamed"])
     shop.products.append(once_offered := simple(31, 21, 30))
     shop.send_export()
     once_offered.status = "draft"
@@ -133,7 +148,7 @@ def test_the_upgrade_retires_only_the_unused_wines_of_drafts(site):
     assert set(Wine.objects.exclude(retired_at=None)) == {wines["unused"], wines["renamed"]}
 
     drafts["sold out"].cuvee = 22
-    shop.report_product(drafts["sold out"])
+    store_as_0_10_did(shop, drafts["sold out"])
     run_job("draft-wines", scheduled_for=timezone.now())
     assert Wine.objects.exclude(retired_at=None).count() == 2
 

@@ -2,7 +2,6 @@
 
 from datetime import timedelta
 from decimal import Decimal
-from unittest.mock import patch
 
 import pytest
 from django.core import mail
@@ -11,8 +10,10 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.corrections import services as corrections
-from pricing.listings.waits import shown_prices
+from pricing.following.shops.webhook_fields import ShopUpdate
+from pricing.following.webhooks.updates import record_update
 from pricing.models import Listing, PriceHistory, Wine
+from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers import cast
 from tests.helpers.model_shops.products import ShopWine, simple
 from tests.helpers.model_shops.shopify import ShopifyShop
@@ -24,13 +25,18 @@ BOTTLE = ShopWine(1, 750)
 
 def forget_products():
     """Leaves the listings as 0.8.0 has stored them."""
-    Listing.objects.update(system_id="", handle="", entered_price=None, shown_price=None)
+    Listing.objects.update(system_id="", handle="", shown_price=None)
 
 
 def record_as_0_8_did(shop, product):
     """It published the price of each webhook."""
-    with patch.object(shown_prices, "doubt_all", lambda prices, _: shown_prices.SettledPrices(list(prices), [])):
+    if shop.system == "shopify":
         shop.report_product(product)
+        return
+    system_id, now = f"woocommerce/{product.id}", timezone.now()
+    listed = read_listing(product.name)
+    price = ListedPrice(system_id, listed, product.variants[0].entered, "USD", now, system_id=system_id)
+    record_update(shop.merchant, ShopUpdate([price], None, now), {}, now)
 
 
 @pytest.fixture(params=[WooCommerceShop, ShopifyShop])

@@ -1,4 +1,4 @@
-"""A shop gives the same offers through its API, its webhooks, its export and its pages."""
+"""A shop gives the same offers through its API, its export and its pages."""
 
 import json
 from decimal import Decimal
@@ -10,15 +10,12 @@ from pricing.following.product_pages.reader import extract_product
 from pricing.following.product_pages.variants.listing_details import to_title
 from pricing.following.shops.shopify import webhook as shopify_webhook
 from pricing.following.shops.sitemap.products import read_listings
-from pricing.following.shops.webhook_fields import describe
 from pricing.following.shops.woocommerce import webhook
-from pricing.following.webhooks.updates import record_update
-from pricing.models import AnyOffer, Listing, ListWait, Merchant, VariableProduct
+from pricing.models import AnyOffer, Listing
 from pricing.names.listed import read_listing
 from tests.helpers.cast import NOW
 from tests.helpers.catalogues.reading import whole
 from tests.helpers.feeds.shops import shopify_product, shopify_variant
-from tests.helpers.pricing import listed_products
 from tests.helpers.sources.following import follow
 from tests.helpers.sources.woocommerce_shop import ID, URL, WooProduct
 
@@ -121,15 +118,6 @@ def adapt(document):
     return webhook.adapt(headers, parse_json(json.dumps(document).encode()), currency="USD", now=NOW)
 
 
-def by_webhook(product):
-    own, *variations = map(adapt, product.as_webhooks())
-    listings = [(each.listed, each.price) for each in own.prices]
-    for update in variations:
-        listed, is_clear = describe(update.family.texts._replace(facts=own.family.texts.facts))
-        listings.append((listed, is_clear and update.prices[0].price))
-    return summarize(*listings)
-
-
 def by_export(product):
     return from_rows(whole(product.as_export()))
 
@@ -142,7 +130,7 @@ def by_page(product):
 @pytest.mark.parametrize("case", CASES)
 def test_a_product_has_the_same_offers_whichever_way_it_is_read(case):
     product, expected = CASES[case]
-    ways = (by_api, by_webhook, by_export, by_page)
+    ways = (by_api, by_export, by_page)
     assert {way.__name__: way(product) for way in ways} == {way.__name__: expected for way in ways}
 
 
@@ -180,67 +168,14 @@ def test_products_outside_the_catalogue_are_no_offers_in_an_export(visibility, c
 
 
 @pytest.mark.parametrize("fields", [{"catalog_visibility": "hidden"}, {"post_password": "for the trade"}])
-def test_a_webhook_of_a_hidden_or_protected_product_has_no_price(fields):
-    [document] = simple({}).as_webhooks()
-    assert [adapt(each).prices[0].price for each in (document, document | fields)] == [20, None]
+def test_a_webhook_of_a_hidden_or_protected_product_or_its_variation_is_not_public(fields):
+    for document in MAGNUMS.as_webhooks():
+        assert [adapt(each).is_public for each in (document, document | fields)] == [True, False]
 
 
 def on_offer():
     offers = AnyOffer.objects.filter(withdrawn_at=None)
     return sorted((each.wine.vintage, each.wine.size_ml, each.terms) for each in offers)
-
-
-def list_waiting():
-    """Returns the bottles whose prices wait for the shop."""
-    waiting = Listing.objects.filter(system_id__in=ListWait.objects.exclude(entered_price=None).values("system_id"))
-    return sorted((each.wine.vintage, each.wine.size_ml, each.terms) for each in waiting)
-
-
-@pytest.fixture
-def send(db):
-    """Records a webhook, each a minute after the one before."""
-    merchant = Merchant.objects.create(id="mch_woo", name="A shop", currency="USD", adds_wines=True)
-    listed_products.follow(merchant)
-    minutes = iter(range(60))
-
-    def record(document, **changes):
-        when = {"date_modified_gmt": f"2026-03-14T08:{next(minutes):02}:00"}
-        return record_update(merchant, adapt(document | when | changes), {}, NOW)
-
-    return record
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("order", [(0, 1, 2), (1, 0, 2), (2, 1, 0)])
-def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order):
-    documents = MAGNUMS.as_webhooks()
-    for place in order:
-        send(documents[place])
-    assert list_waiting() == [(2021, 1500, ""), (2021, 1500, "case_3")]
-    assert set(Listing.objects.values_list("producer", flat=True)) == {"Keller"}
-
-
-@pytest.mark.slow
-def test_variations_follow_changes_of_their_product(send):
-    product, bottle, _ = MAGNUMS.as_webhooks()
-    send(product)
-    send(bottle)
-    for hiding in ({"catalog_visibility": "hidden"}, {"post_password": "for the trade"}):
-        send(product, **hiding)
-        assert list_waiting() == []
-        send(product)
-        assert list_waiting() == [(2021, 1500, "")]
-    send(product, attributes=[{"name": "Jahrgang", "options": ["2022"]}])
-    assert Listing.objects.values_list("vintage", "price").get() == (2022, None)
-    assert ListWait.objects.filter(is_urgent=True).exists()
-
-
-def test_a_variation_says_that_its_product_is_hidden(send):
-    _, bottle, _ = MAGNUMS.as_webhooks()
-    VariableProduct.objects.create(merchant_id="mch_woo", source_id=f"woocommerce/{ID}", variations={})
-    send(bottle, name="Keller Riesling 2021", catalog_visibility="hidden")
-    assert list_waiting() == []
-    assert Listing.objects.values_list("title", "wine").get() == ("Keller Riesling 2021", None)
 
 
 @pytest.mark.slow

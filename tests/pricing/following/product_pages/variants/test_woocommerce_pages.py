@@ -10,6 +10,7 @@ from alerts.models import Alert
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import shop_lists
 from pricing.following.product_pages import reader
+from pricing.following.product_pages.reader import extract_product
 from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.following.product_pages.visible import lines
 from pricing.following.product_pages.visible.product_area import area_of
@@ -20,7 +21,7 @@ from tests.helpers.pasted.shown_prices import euros, published
 from tests.helpers.pasted.unmarked import CART, read
 from tests.helpers.pasted.user import follow_page, next_day, paste, signed_in, text_of
 from tests.helpers.sources.following import follow
-from tests.helpers.sources.woocommerce_shop import WooProduct
+from tests.helpers.sources.woocommerce_shop import URL, WooProduct
 from winecellar.demo.stubs.shops import ShopBottle
 
 SIZES = {"slug-0": ("40", "75cl"), "slug-1": ("90", "150cl")}
@@ -182,3 +183,12 @@ def test_the_user_chooses_a_variation_and_the_shops_list_takes_over_without_an_e
     assert next_day() == []
     assert Alert.live.get().wine == Listing.objects.get(price=90).wine
     assert (FollowedBottle.objects.count(), public_prices()) == (0, [40, 90])
+
+
+@pytest.mark.parametrize("place", ["variation", "page"])
+@pytest.mark.parametrize(("words", "price"), [("", 102), (" for members", 120)])
+def test_a_variation_has_a_plugins_discount_if_it_is_for_all(place, words, price):
+    magnum = WooProduct(NAME, variations=[("120", {"Size": "Magnum"})])
+    shown = f"<del>$120.00</del> <ins>$102.00</ins>{words}"
+    body = magnum.form(price_html=shown) if place == "variation" else f'<p class="price">{shown}</p>{magnum.form()}'
+    assert [each.price for each in extract_product(magnum.as_page(body), "", URL).variants] == [price]
