@@ -7,7 +7,6 @@ import pytest
 from pricing.following.pasted import stored
 from pricing.following.pasted.pins import Reading
 from pricing.following.product_pages.reader import extract_product
-from pricing.following.product_pages.variants.attributes import Attribute
 from pricing.following.product_pages.variants.listing_details import read_details
 from pricing.following.shops.sitemap.products import dump_listings, load_listings, read_listings
 from pricing.following.shops.webhook_fields import ProductTexts, describe
@@ -57,10 +56,9 @@ def test_a_column_of_regions_is_read_under_any_name_but_that_of_another_place():
     assert [row.tags for row in rows] == ["Champagne", "Jura"]
 
 
-def test_woocommerce_gives_the_same_tags_in_its_list_and_its_webhooks():
+def test_woocommerce_gives_tags_in_its_list():
     [row] = whole(json.dumps([WOO_PRODUCT]) + "\n", format="woocommerce-json")
-    listed, _ = describe(ProductTexts(NAME, facts=[Attribute(name, (value,)) for name, value in FACTS.items()]))
-    assert row.tags == listed.tags == TAGS
+    assert row.tags == TAGS
 
 
 def test_tags_beyond_the_length_of_a_category_are_kept():

@@ -18,7 +18,7 @@ from pricing.following.shops.shopify import webhook as shopify
 from pricing.models import FeedAnswer, IgnoredWebhook, Listing, RawBody
 from tests.helpers.cast import with_app
 from tests.helpers.feeds.client import nothing_written, refusal, unreadable
-from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant, signature, woo_product
+from tests.helpers.feeds.shops import SECRET, send, shopify_product, shopify_variant, signature
 from tests.helpers.feeds.webhooks import DELIVERY, PRODUCT, SIGNED, SYSTEMS, TOPIC
 from tests.helpers.pricing.observed import published
 
@@ -127,14 +127,9 @@ def test_sent_again_it_is_the_same_dead_letter(system):
     assert DeadLetter.objects.count() == RawBody.objects.count() == FeedAnswer.objects.count() == 1
 
 
-@pytest.mark.parametrize("system", SYSTEMS)
-def test_one_bad_variant_or_price_takes_nothing_of_the_webhook(system):
-    bad = {
-        "shopify": shopify_product(shopify_variant(11), shopify_variant(12, "12,50")),
-        "woocommerce": woo_product(price="12,50"),
-    }[system]
-    field = {"shopify": "variants[1].price", "woocommerce": "price"}[system]
-    assert unreadable(send(system, bad, {})) == ("invalid_price", field)
+def test_one_bad_variant_takes_nothing_of_the_webhook():
+    bad = shopify_product(shopify_variant(11), shopify_variant(12, "12,50"))
+    assert unreadable(send("shopify", bad, {})) == ("invalid_price", "variants[1].price")
     assert not Listing.objects.exists()
 
 

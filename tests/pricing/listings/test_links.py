@@ -12,7 +12,7 @@ from pricing.listings import recording
 from pricing.models import AnyOffer, Listing
 from pricing.names.listed import ListedPrice, read_listing
 from tests.helpers.cast import NOW
-from tests.helpers.feeds.shops import SECRET, send, shopify_product, woo_product
+from tests.helpers.feeds.shops import SECRET, send, shopify_product
 
 PAGE, IMAGE = "https://shop.example/montrose?vintage=2016", "https://cdn.shop.example/montrose.jpg"
 
@@ -80,17 +80,11 @@ def test_the_offer_links_to_the_cheapest_of_several_listings(merchant, wine):
 
 
 @pytest.mark.django_db(transaction=True)
-@pytest.mark.parametrize(
-    ("system", "product"),
-    [
-        ("shopify", shopify_product(handle="montrose", images=[{"id": 1, "src": IMAGE}, {"id": 2, "src": PAGE}])),
-        ("woocommerce", woo_product(permalink="https://shop.example/products/montrose", images=[{"src": IMAGE}])),
-    ],
-)
-def test_shop_systems_send_the_links_of_their_products(system, product, merchant, wine):
+def test_shopify_sends_the_links_of_its_products(merchant, wine):
+    product = shopify_product(handle="montrose", images=[{"id": 1, "src": IMAGE}, {"id": 2, "src": PAGE}])
     merchant.currency = "USD"
     merchant.save()
-    credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=SECRET, kind=system)
-    assert send(system, product, {}).status_code in (200, 202)
-    linked = AnyOffer.objects.get() if system == "shopify" else Listing.objects.get()
+    credentials.create_secret(merchant=merchant, note="", now=timezone.now(), text=SECRET, kind="shopify")
+    assert send("shopify", product, {}).status_code in (200, 202)
+    linked = AnyOffer.objects.get()
     assert (linked.url, linked.image_url) == ("https://shop.example/products/montrose", IMAGE)

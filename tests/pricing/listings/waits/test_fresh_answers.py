@@ -120,6 +120,9 @@ def test_a_purchase_makes_us_read_a_whole_list_once_and_hides_nothing(site):
 @pytest.mark.parametrize("pages", ["fresh", "closed"])
 def test_a_cached_whole_list_keeps_no_old_price_online_and_is_read_twice(site, pages):
     shop = followed(site, "whole list")
+    shop.products[2] = simple(13, 3, 30)  # its page agrees with the list, and the model's variations link to none
+    shop.check()
+    site.requests.clear()
     kept = {path: answer for path, answer in site.answers.items() if "/wc/store/" in path}
 
     def cache(path):
