@@ -133,8 +133,8 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     source_id = (file.settings or {}).get("source")
     if source_id is not None and not file.is_partial:  # the check of such a shop is still going on, or has failed
         source = PriceSource.objects.filter(pk=source_id)
-        if status == Status.DONE:  # it has answered the waits, so the next webhook may ask the shop at once
-            source.exclude(unanswered_since=None).update(unanswered_since=None, products_due_at=None)
+        if status == Status.DONE:  # the shop answers again
+            source.exclude(unanswered_since=None).update(unanswered_since=None)
         if failure := _describe_failure(file):
             source.update(failures=F("failures") + 1, error=failure)
         else:

@@ -297,6 +297,7 @@ class WooCommerceShop(ModelShop):
             document |= {
                 "id": product.id,
                 "type": "variable",
+                "permalink": self.permalink(product),
                 "price_html": self._price_range(product),
                 "variations": [variant.id for variant in product.variants],
                 "attributes": [{"name": "Size", "options": [variant.size for variant in product.variants]}],

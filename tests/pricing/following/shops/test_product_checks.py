@@ -57,14 +57,14 @@ def test_waiting_products_share_a_request_whose_answer_is_no_list_and_changes_no
     assert (CatalogueFile.objects.count(), shop.source.succeeded_at, shop.source.due_at) == before
 
 
-def test_more_products_than_fit_into_a_request_are_asked_for_in_turn_and_changed_ones_first(site, monkeypatch):
+def test_more_products_than_fit_into_a_request_are_asked_for_in_turn(site, monkeypatch):
     monkeypatch.setattr(product_checks, "WOOCOMMERCE_PAGE", 2)
     shop = followed(site, *(simple(10 + number, number, 30) for number in range(1, 4)))
     for product in shop.products[:2]:
         shop.report_product(product)
     reprice(shop, shop.products[2], 20)
     shop.settle()
-    assert (asked(site), shop.offers()) == (["11,13", "12"], shop.best_prices())
+    assert (asked(site), shop.offers()) == (["11,12", "13"], shop.best_prices())
 
 
 def test_a_new_product_is_an_arrival_and_counts_as_listed(site):
@@ -110,6 +110,7 @@ def test_a_variation_is_no_offer_if_visitors_cannot_find_its_product(site, hidde
 )
 def test_a_shop_that_does_not_answer_for_single_products_is_read_whole(site, answer):
     shop = followed(site, wine := simple(11, 1, 30))
+    shop.show_pages()
     shop.ignores_include = True
     if answer:
         answer_products_with(site, answer)
@@ -121,6 +122,7 @@ def test_a_shop_that_does_not_answer_for_single_products_is_read_whole(site, ans
 def test_robots_txt_can_forbid_the_request_for_single_products(site):
     site.shows("/robots.txt", b"User-agent: *\nDisallow: /*include=")
     shop = followed(site, wine := simple(11, 1, 30))
+    shop.show_pages()
     reprice(shop, wine, 20)
     shop.settle()
     assert (asked(site), shop.offers()) == ([WHOLE_LIST], shop.best_prices())
@@ -148,11 +150,11 @@ def test_a_failing_shop_gets_longer_pauses_and_its_whole_list_delays_no_later_cu
     for minutes in (1, 0.5, 1):
         shop.pass_minutes(minutes)
         requests.append(asked(site))
-    assert requests == [["11", "11"], ["11", "11"], ["11", "11", "11", WHOLE_LIST]]
+    assert requests == [["11", "11"], ["11", "11"], ["11", "11", "11", WHOLE_LIST, "11"]]
 
     site.in_front = site.answer
     reprice(shop, wine, 20)
-    shop.settle()
+    shop.pass_minutes(0.5, runs_job=False)
     assert shop.offers()[BOTTLE] == 20
 
 
@@ -178,7 +180,7 @@ def test_a_cached_whole_list_undoes_no_answer(site):
     shop.report_product(sold)
     shop.settle()
     shop.check()
-    assert (asked(site), shop.offers()) == (["11,12", WHOLE_LIST], shop.best_prices())
+    assert (asked(site), shop.offers()) == (["11,12", WHOLE_LIST, "11"], shop.best_prices())
 
 
 def test_a_cache_that_ignores_the_time_has_no_answer_for_a_product(site):

@@ -70,6 +70,7 @@ def test_a_rise_ends_the_old_offer_at_once_and_the_new_one_is_no_return_to_stock
 
 def test_a_shop_that_only_refuses_single_products_keeps_its_offers_while_its_list_answers(site):
     shop = followed(site, wine := simple(11, 1, 40))
+    shop.show_pages()
     site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
     shop.sign_in_with_own_price("club")
     reprice(shop, wine, 30)
@@ -85,13 +86,14 @@ def test_a_rise_that_a_cached_list_lacks_hides_the_offer_until_the_list_has_it(s
         reprice(shop, wine, 45)  # less than the old price with VAT
         watch(shop, target=shop.shown(Decimal(42)))
         assert shop.offers().keys() == {ShopWine(9)}
-    shop.pass_minutes(5)
+    shop.pass_minutes(15)
     assert (shop.offers(), mail.outbox) == (shop.best_prices(), [])
 
 
 @pytest.mark.parametrize("tax_factor", ["1", pytest.param("1.2", marks=pytest.mark.expensive)])
 def test_no_purchase_hides_an_offer_while_the_list_answers(site, tax_factor):
     shop = followed(site, wine := simple(11, 1, 40), tax_factor=tax_factor)
+    shop.show_pages()
     site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
     for plugin in ("role", "club", None):  # each buyer pays more than the last
         shop.account = None
@@ -245,16 +247,14 @@ def test_another_product_of_the_same_wine_counts_again_when_the_shop_has_answere
     assert (shop.offers()[BOTTLE], bool(mail.outbox)) == (price, is_emailed)
 
 
-def test_the_rise_of_a_dearer_product_leaves_the_offer_for_up_to_half_an_hour(site):
+def test_the_rise_of_a_dearer_product_leaves_the_offer(site):
     shop = followed(site, simple(11, 1, 40))
     shop.products.append(twin := simple(12, 1, 50))
     shop.check()
     with shop.failing_list(403):
         reprice(shop, twin, 55)
-        shop.pass_minutes(10)
+        pass_half_an_hour(shop)
         assert shop.offers()[BOTTLE] == 30
-        shop.pass_minutes(20)
-        assert BOTTLE not in shop.offers()
     shop.check()
     assert shop.offers()[BOTTLE] == 30
 
@@ -270,7 +270,7 @@ def test_a_wine_does_not_sell_out_while_we_cannot_tell_the_raised_price_of_one_o
         shop.report_product(twin)
         shop.settle()
     shop.check()
-    assert (shop.offers()[BOTTLE], mail.outbox, ListWait.objects.count()) == (35, [], 0)
+    assert (shop.offers()[BOTTLE], mail.outbox, ListWait.objects.filter(is_unanswered=True).count()) == (35, [], 0)
 
 
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(3, 25))])

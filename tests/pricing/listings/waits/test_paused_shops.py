@@ -125,7 +125,7 @@ def test_the_lapsed_offer_sells_out_if_two_later_lists_lack_its_product(site):
     assert offer.lapsed_at < offer.withdrawn_at
 
 
-def test_a_late_webhook_ends_no_offer(site):
+def test_a_late_webhook_hides_its_offer_too(site):
     shop = open_refusing_shop(site)
     with shop.late_webhooks():
         shop.products[0].variants[0].regular = Decimal(50)
@@ -134,7 +134,7 @@ def test_a_late_webhook_ends_no_offer(site):
         site.in_front = site.answer
         shop.check()
         pause(shop)
-    assert shop.offers()[BOTTLE] == 30
+    assert BOTTLE not in shop.offers()
 
 
 def reprice(shop, entered):
