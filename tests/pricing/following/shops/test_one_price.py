@@ -227,6 +227,7 @@ def test_a_variation_of_a_scheduled_product_stays_once_the_list_has_it(site):
     shop = WooCommerceShop(site, [simple(11, 2, 25), later := with_sizes(20, 1, 15, 30, status="draft")])
     shop.follow()
     shop.report_creation(later)
+    shop.pass_minutes(15)
     later.status = "publish"
     shop.check()
     put_on_sale(shop, later, 12)
@@ -251,11 +252,12 @@ def test_variations_end_and_return_with_their_shared_stock_unless_they_have_thei
     assert shop.offers() == {BOTTLE: 22, MAGNUM: 50}
 
 
-@pytest.mark.parametrize(("link", "merchants"), [("http://{}/wine", 1), ("http://shop.example/{}/wine", 2)])
-def test_following_finds_a_merchant_without_a_website_by_the_links_of_its_webhooks(site, link, merchants):
+@pytest.mark.parametrize(("address", "merchants"), [("http://{}/", 1), ("http://shop.example/{}/", 2)])
+def test_following_finds_a_merchant_without_a_website_by_the_sender_of_its_webhooks(site, address, merchants):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 25)])
     Merchant.objects.update(website="")
-    shop.send("product.updated", shop.document(wine, wine.variants[0]) | {"permalink": link.format(site.host)})
+    shop.address = address.format(site.host)
+    shop.report_product(wine)
     shop.follow()
     assert (Merchant.objects.count(), Merchant.objects.filter(website=site.url("")).count()) == (merchants, 1)
 

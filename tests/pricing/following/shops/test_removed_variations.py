@@ -122,11 +122,9 @@ def test_a_webhook_that_names_its_variations_in_another_form_ends_none(shop):
     assert shop.offers() == shop.best_prices()
 
 
-def test_a_list_keeps_the_prices_that_are_stored_with_a_product(shop):
-    VariableProduct.objects.update(variations={"woocommerce/21": "63.00"}, is_sold=False)
-    shop.check()
-    stored = VariableProduct.objects.values_list("variations", "is_sold").get()
-    assert stored == ({"woocommerce/21": "63.00", "woocommerce/22": None}, False)
+def test_the_prices_and_texts_that_were_stored_with_a_product_do_not_count(shop):
+    VariableProduct.objects.update(variations={"woocommerce/21": "13.00", "woocommerce/22": None, "texts": {}})
+    save_product(shop, remove_the_last)
 
 
 def test_a_discarded_preview_leaves_neither_variations_nor_its_merchant(site):
