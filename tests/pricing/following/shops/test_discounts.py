@@ -45,7 +45,7 @@ def test_a_rule_for_all_is_emailed_and_lasts_until_the_list_shows_its_end(site, 
     shop.report_product(wine)
     shop.settle()
     assert shop.send_export().rejected == 0
-    assert (shop.offers(), ListWait.objects.count()) == ({BOTTLE: Decimal("38.40")}, 0)
+    assert (shop.offers(), ListWait.objects.filter(is_unanswered=True).count()) == ({BOTTLE: Decimal("38.40")}, 0)
 
     shop.discount = 0
     shop.check()

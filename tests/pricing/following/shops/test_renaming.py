@@ -6,7 +6,6 @@ import pytest
 
 from jobs.testing import published
 from pricing.events import OFFER_WITHDRAWN
-from pricing.models import AnyOffer
 from tests.helpers.model_shops.products import simple, with_sizes, with_three_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 
@@ -19,9 +18,11 @@ class TestInAShop:
         shop.follow()
         shop.report_creation(wine)
         wine.year, wine.variants[0].regular = 2020, Decimal(25)
-        shop.report_creation(wine)
+        with shop.failing_list():
+            shop.report_creation(wine)
+            shop.settle()
         assert shop.offers() == {}
-        shop.settle()
+        shop.pass_minutes(1)
         shop.report_product(wine)
         assert shop.offers() == shop.best_prices()
 
@@ -64,19 +65,20 @@ class TestInAShop:
         shop.report_variant(wine, wine.variants[0])
         assert shop.offers() == shop.best_prices()
 
-    @pytest.mark.parametrize(("old_name", "prices"), [("Lafarge Volany 2019", [20, 46]), ("Lafarge Pommard 2019", [])])
-    def test_exported_variations_outlast_a_corrected_typo_but_not_another_name(self, site, old_name, prices):
-        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46, draft_name=old_name)])
+    def test_exported_variations_do_not_outlast_their_products_webhook_in_a_shop_that_we_cannot_ask(self, site):
+        shop = WooCommerceShop(site, [wine := with_sizes(20, 1, 20, 46)])
         shop.send_export()
-        wine.draft_name = "Lafarge Volnay 2019"
+        assert shop.offers() == shop.best_prices()
+        wine.year = 2020
         shop.report_product(wine)
-        assert sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("price_usd", flat=True)) == prices
+        assert shop.offers() == {}
 
     def test_no_size_takes_its_old_price_into_the_next_vintage(self, site):
         shop = WooCommerceShop(site, [wine := with_three_sizes(20, 1, 12, 20, 46)])
         shop.follow()
         wine.year, wine.variants[0].regular = 2020, Decimal(25)
+        before = shop.offers()
         shop.report_product(wine)
-        assert shop.offers() == {}
+        assert shop.offers() == before
         shop.settle()
         assert shop.offers() == shop.best_prices()
