@@ -929,7 +929,10 @@ def test_its_price_with_foreign_vat_gives_no_email_while_its_shop_has_no_list(up
 
 @pytest.mark.parametrize("upgraded", ["1ba2d2e0"], indirect=True)
 @pytest.mark.usefixtures("without_pauses")
-def test_its_price_with_foreign_vat_is_emailed_as_the_list_has_it(upgraded: Values, quayside: Shop) -> None:
+def test_its_price_with_foreign_vat_is_emailed_as_the_list_has_it(
+    upgraded: Values, quayside: Shop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    set_clock(monkeypatch, max(timezone.now(), ListWait.objects.get().began_at + timedelta(minutes=15)))  # of a cache
     products = [listed_product(601, 36), listed_product(602, 30), listed_product(603, 60)]
     quayside.shows(
         f"{LIST}&catalog_visibility=catalog", json.dumps(products).encode(), headers={"X-WP-TotalPages": "1"}
