@@ -252,6 +252,10 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
         assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
 
 
+ADDED_COLUMNS = (
+    *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
+    "system_id of pricing_sitemappage",
+)
 # Deleting a wine or an account visits every table that the release's models know.
 USE_CELLARS = """
 from django.utils import timezone
@@ -279,7 +283,7 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
     after.manage("migrate", "-v", "0")
     assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
         # It lacks nothing, and only warns of the columns that were added since.
-        "This code does not know the column has_only_wines of pricing_cataloguesettings.",
+        " ".join(f"This code does not know the column {column}." for column in ADDED_COLUMNS),
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
