@@ -26,7 +26,7 @@ WITHDRAWN_REASON = "not for sale, according to a webhook"
 def record(
     merchant: Merchant, shop: PriceSource, update: NamedProduct | ShopUpdate, headers: Mapping[str, str], now: datetime
 ) -> list[ListingResult]:
-    """Call it in a transaction."""
+    """Returns a result for each product that the webhook names. Call it in a transaction."""
     if isinstance(update, ShopUpdate):
         _begin_waits(merchant, _find_by_link(shop, update.url), is_for_sale=True, now=now)
         return [ListingResult(price.system_id, None, KeptReason.ASKING_SHOP) for price in update.prices]
