@@ -4,7 +4,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = [("pricing", "0093_one_alarm_for_missing_prices")]
+    dependencies = [("pricing", "0094_webhooks_only_name_products")]
 
     operations = [
         migrations.AddField(

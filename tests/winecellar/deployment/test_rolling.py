@@ -253,6 +253,7 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
 
 
 ADDED_COLUMNS = (
+    "has_only_wines of pricing_cataloguesettings",
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
     "system_id of pricing_sitemappage",
 )
