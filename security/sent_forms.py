@@ -12,6 +12,7 @@ from django.shortcuts import redirect
 from django.urls import reverse
 
 FORM_ID = "form"  # in the query of a form's page
+IS_CORRECTION = "is_correction"  # a field beside those that were changed after Back
 
 View = TypeVar("View", bound=Callable[..., HttpResponseBase])
 
@@ -52,6 +53,9 @@ def shown_once(response: HttpResponse, *, afterwards: str) -> HttpResponse:
 
 
 def offer_correction(response: HttpResponse, *, address: str, button: str) -> HttpResponse:
-    """Marks the answer to a form that added something. If it is changed and sent again, it can go to `address`."""
+    """Marks the answer to a form that added something. If it is changed and sent again, it can go to `address`.
+
+    That page gets only the changed fields, and IS_CORRECTION. It must show them before it saves them.
+    """
     response.correction = {"address": address, "button": button}  # type: ignore[attr-defined]
     return response

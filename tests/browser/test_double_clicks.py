@@ -92,27 +92,6 @@ def test_a_double_click_adds_bottles_once_and_deletes_them_once(visit, site, col
     assert (len(server.posts), site.ask(count)) == (2, None)
 
 
-def test_back_and_save_corrects_a_note_and_drinks_no_second_bottle(visit, site, collectors_cookies):
-    page = visit(storage_state=collectors_cookies, java_script_enabled=False)
-    page.goto("/cellar/add/other")
-    page.locator("#id_name").fill("Gone Back")
-    page.locator("#id_quantity").fill("6")
-    page.get_by_role("button", name="Add to cellar").click()
-    bottle = site.ask("SELECT id FROM cellars_bottle WHERE name = 'Gone Back'")
-    page.goto(f"/cellar/bottles/{bottle}/open")
-    page.locator("#id_note").fill("Lovley")
-    page.get_by_role("button", name="Save").click()
-    page.go_back()
-    page.locator("#id_note").fill("Lovely")
-    page.get_by_role("button", name="Save").click()
-    page.get_by_role("button", name="Correct the first").click()
-    assert site.ask("SELECT array_agg(note) FROM cellars_consumption WHERE bottle_id = %s", bottle) == ["Lovely"]
-    assert site.ask("SELECT quantity FROM cellars_bottle WHERE id = %s", bottle) == 5
-    page.goto(f"/cellar/bottles/{bottle}/edit")
-    page.get_by_text("Delete", exact=True).click()
-    page.get_by_role("button", name="Delete bottles").click()
-
-
 def test_the_pressed_button_is_sent_once(server):
     server.double_click(server.page.get_by_role("button")).fulfill(body="Done", content_type="text/html")
     expect(server.page.locator("body")).to_have_text("Done")

@@ -54,25 +54,47 @@ def test_back_and_save_leads_to_the_first_entry(browser):
     assert (list_notes(), Bottle.objects.get().quantity) == (["Lovely"], 5)
 
 
-@pytest.mark.parametrize(
-    ("button", "notes", "left"), [("Correct", ["Lovely"], 5), ("Send as a second", ["Lovley", "Lovely"], 4)]
-)
-def test_back_and_a_change_asks_and_keeps_the_change(browser, button, notes, left):
+def correct(browser: Client, form, **typed):
+    """Sends a form again after Back, and returns the page to which “Correct the first one” leads."""
+    return find_form(go_back(browser, form).send(browser, **typed), "Correct").send(browser)
+
+
+def test_back_and_a_change_asks_and_keeps_the_change(browser):
     form, _ = drink(browser, note="Lovley")
     question = go_back(browser, form).send(browser, note="Lovely")
     assert Page(question.text).faults == []
     assert list_notes() == ["Lovley"]
-    answer = find_form(question, button)
+    answer = find_form(question, "Send as a second")
     answer.send(browser)
     answer.send(browser)
-    assert (list_notes(), Bottle.objects.get().quantity) == (notes, left)
+    assert (list_notes(), Bottle.objects.get().quantity) == (["Lovley", "Lovely"], 4)
 
 
-def test_a_note_without_a_bottle_can_be_corrected_too(browser):
-    form = open_form(browser, f"/cellar/wines/bottle/{add_bottles(browser).pk}/note", "Save")
+def test_a_correction_is_shown_first_and_has_only_what_was_changed_after_back(browser):
+    form, _ = drink(browser, note="Lovley", quantity="2")
+    Consumption.objects.update(rating=91)
+    page = correct(browser, form, note="Lovely", quantity="2")
+    assert "It now says: 91/100 Lovley" in Page(page.text).words
+    assert list_notes() == ["Lovley"]
+    find_form(page, "Save").send(browser)
+    assert Consumption.objects.values_list("note", "rating", "bottle__quantity").get() == ("Lovely", 91, 4)
+
+
+def test_a_note_without_a_bottle_can_be_corrected_too_but_takes_no_bottle(browser):
+    bottle = add_bottles(browser)
+    form = open_form(browser, f"/cellar/wines/bottle/{bottle.pk}/note", "Save")
     form.send(browser, note="Lovley")
-    find_form(go_back(browser, form).send(browser, note="Lovely"), "Correct").send(browser)
-    assert list(Consumption.objects.values_list("name", "note")) == [("Clos Neuf", "Lovely")]
+    page = correct(browser, form, note="Lovely", bottle=bottle.pk)
+    assert "We can’t change which bottles" in page.text
+    find_form(page, "Save").send(browser)
+    assert list(Consumption.objects.values_list("name", "note", "bottle")) == [("Clos Neuf", "Lovely", None)]
+
+
+def test_a_corrected_move_changes_the_place_and_adds_no_bottle(browser):
+    form = open_form(browser, f"/cellar/bottles/{add_bottles(browser).pk}/edit", "Move bottles")
+    form.send(browser, quantity="2", location="Garage")
+    find_form(correct(browser, form, quantity="3", location="Attic"), "Save changes").send(browser)
+    assert sorted(Bottle.objects.values_list("location", "quantity")) == [("", 4), ("Attic", 2)]
 
 
 def test_a_new_visit_drinks_another_bottle_without_a_question(browser):

@@ -360,8 +360,9 @@ class Consumption(models.Model):
 
     @property
     def edit_version(self) -> str:
-        """Returns a text that also differs after a change of the count or the kind."""
-        return f"{self.version}-{self.quantity}-{self.how}"
+        """Returns a text that also differs after a change of any other field of its form."""
+        wine = (self.name, self.producer, self.vintage, self.non_vintage, self.colour)
+        return hashlib.sha256(repr((self.version, self.quantity, self.how, wine)).encode()).hexdigest()
 
     @property
     def subject(self) -> "Bottle | Consumption":

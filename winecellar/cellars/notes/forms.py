@@ -10,6 +10,7 @@ from django import forms
 
 from winecellar.cellars.bottle_fields import FIELDS, MAX_LENGTHS, MAX_RATING
 from winecellar.cellars.bottles.cells import MAX_UNCLEAR_RATING
+from winecellar.cellars.bottles.edited_fields import CellarEntryForm
 from winecellar.cellars.bottles.forms import (
     CountField,
     DayField,
@@ -19,6 +20,7 @@ from winecellar.cellars.bottles.forms import (
     name_field,
     note_field,
 )
+from winecellar.cellars.bottles.value_checks import check_day
 from winecellar.cellars.models import Bottle, Consumption
 from winecellar.cellars.note_fields import to_stars
 from winecellar.cellars.notes import labels
@@ -27,11 +29,11 @@ WINE_INPUTS = ("name", "producer", "vintage", "colour")
 BOTTLE_INPUTS = ("bottle", "quantity", "how")
 
 
-class NoteForm(forms.Form):
+class NoteForm(CellarEntryForm):
     """A rating, a text and their date. `today` is the date in the user's time zone.
 
     `asks` are those of WINE_INPUTS that the user fills in. `bottles` are the rows from which they can take bottles.
-    It `corrects_bottles` if it edits an entry of bottles, whose row stays.
+    It edits the `entry`, if there is one. That keeps its row of bottles.
     """
 
     name = name_field(FIELDS["name"].label)
@@ -59,16 +61,19 @@ class NoteForm(forms.Form):
         initial: Mapping[str, Any],
         asks: Collection[str] = (),
         bottles: Sequence[Bottle] = (),
-        corrects_bottles: bool = False,
+        entry: Consumption | None = None,
     ) -> None:
+        corrects_bottles = bool(entry and entry.bottle_id)
         taken = {
             "bottle": initial.get("bottle"),
             "quantity": initial.get("quantity", 1),
             "how": initial.get("how", Consumption.How.DRUNK),
         }
         if data is not None:  # a button that takes one bottle out sends only the date
-            wine = {name: initial[name] for name in asks if name in initial}  # the form for a new note may lack it
+            wine = {name: initial[name] for name in asks if name in initial}
             data = taken | wine | dict(data.items())
+            if entry:
+                data["bottle"] = ""
         super().__init__(data, initial={"on": today, **taken, **initial})
         self.today = today
         rows = [(bottle.pk, labels.describe_row(bottle)) for bottle in bottles]
@@ -82,11 +87,15 @@ class NoteForm(forms.Form):
         elif not (bottles or self.takes_bottles):
             for name in BOTTLE_INPUTS:
                 del self.fields[name]
+        if entry:
+            self.keep_stored()
+        else:
+            self.keep_typed()
 
     def clean_on(self) -> date | None:
         on: date | None = self.cleaned_data["on"]
-        if on and on > self.today:
-            raise forms.ValidationError(labels.DATE_IN_FUTURE)
+        if error := check_day(on, today=self.today):
+            raise forms.ValidationError(error)
         rating, _ = self.cleaned_data.get("rating", (None, False))
         if on is None and rating and "rating" in self.changed_data:
             return self.today

@@ -6,10 +6,7 @@ from winecellar.templatetags.cellar import bottle_count
 
 TOO_MANY_NOTES = "Your diary can hold {maximum:,} entries and already has {count:,}."
 NOTE_SAVED = "Your note was saved."
-CORRECT_FIRST_NOTE = "Correct the first one"
-OTHER_BOTTLES = (
-    "We didn’t change which bottles this note is about. To do that, edit it and put its bottles back, or click “Drink”."
-)
+OTHER_BOTTLES = "We can’t change which bottles this note is about. Put its bottles back, or click “Drink”."
 NOTE_DELETED = "The note was deleted."
 ONLY_AUTHOR_DELETES = "Only {name} can delete this note."
 CONSUMED = {
@@ -23,7 +20,6 @@ CONSUMED = {
 TAKE_OUT = "Take bottles out"
 TAKE_NONE = "No, only write a note"
 BOTTLES_GONE = "These bottles are no longer in your cellar. Choose others, or only write a note."
-DATE_IN_FUTURE = "Enter today or an earlier date."
 HOW_CONSUMED = "What happened?"
 
 

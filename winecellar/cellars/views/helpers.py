@@ -15,7 +15,9 @@ from django.urls import reverse
 from django.utils import timezone
 
 from pricing.models import Wine
+from security.sent_forms import offer_correction
 from winecellar.accounts.models import User
+from winecellar.cellars.bottles.labels import CORRECT_FIRST
 from winecellar.cellars.bottles.services import get_or_create_cellar
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
@@ -83,6 +85,11 @@ def confirm_edit(request: HttpRequest, text: str, outcome: EditOutcome) -> None:
 def show_wine(bottle_id: int) -> HttpResponse:
     """Leads to the wine's page, opened at these bottles."""
     return redirect("my-wine", BOTTLE, bottle_id)
+
+
+def offer_edit(response: HttpResponse, bottle_id: int, query: str = "") -> HttpResponse:
+    """Marks the answer to a form that made this row. If it is changed and sent again, we offer the row's own page."""
+    return offer_correction(response, address=reverse("bottle-edit", args=[bottle_id]) + query, button=CORRECT_FIRST)
 
 
 def get_query_number(request: HttpRequest, name: str) -> int | None:

@@ -7,6 +7,8 @@ from django.utils import timezone
 
 from tests.helpers.cellars.cast import bottle
 from tests.helpers.cellars.household.cast import DETAILS, get, opens, post, version_on
+from tests.helpers.pages.forms import find_form, open_form
+from winecellar.cellars.bottle_fields import STORED_DETAILS
 from winecellar.cellars.bottles.forms import BottleForm
 from winecellar.cellars.models import Bottle, Consumption
 
@@ -66,10 +68,46 @@ def test_a_location_is_one_place_however_it_is_capitalised(alice):
 
 
 @pytest.mark.slow
-def test_a_correction_after_back_changes_the_count_unless_it_names_other_bottles(alice):
-    row, other = bottle(quantity=6), bottle(quantity=6)
+def test_after_a_conflict_saving_again_writes_only_what_was_changed(alice):
+    row = bottle(name="Pommard", quantity=6, location="Attic", paid="31.50", note="One\ntwo")
+    path = f"/cellar/bottles/{row.pk}/edit"
+    form = open_form(alice, path, "Save changes")
     opens(alice, row)
+    theirs = {"paid": "40", "paid_currency": "EUR", "colour": "red", "size_ml": "1.5 l", "note": "Three"}
+    open_form(alice, path, "Save changes").send(alice, **theirs, purchased_on="2020-03-14")
+    expected = Bottle.objects.values(*STORED_DETAILS, "quantity").get() | {"location": "Cave"}
+    page = form.send(alice, location="Cave", note="One\r\ntwo")
+    assert "Saving would replace this: Location: Attic." in page.text
+    find_form(page, "Save changes").send(alice)
+    assert Bottle.objects.values(*STORED_DETAILS, "quantity").get() == expected
+
+
+@pytest.mark.slow
+def test_an_edit_keeps_what_an_import_has_filled_in_without_a_conflict(alice):
+    form = open_form(alice, f"/cellar/bottles/{bottle().pk}/edit", "Save changes")
+    Bottle.objects.update(grapes="Cinsault")
+    form.send(alice, location="Cave")
+    assert Bottle.objects.values_list("grapes", "location").get() == ("Cinsault", "Cave")
+
+
+@pytest.mark.slow
+def test_after_a_conflict_an_entry_keeps_the_other_change_even_past_a_slip(alice):
+    opens(alice, bottle(quantity=6), "Firm")
     path = f"/cellar/diary/{Consumption.objects.get().pk}"
-    post(alice, path, on="2024-03-01", bottle=row.pk, quantity=2)
-    assert "We didn’t change which bottles" in post(alice, path, on="2024-03-01", bottle=other.pk, quantity=3)
-    assert list(Bottle.objects.order_by("pk").values_list("quantity", flat=True)) == [4, 6]
+    form = open_form(alice, path, "Save")
+    open_form(alice, path, "Save").send(alice, quantity=2, rating="4.5", how="given")
+    page = form.send(alice, note="Soft", on="0026-03-01")
+    assert "Enter a date between" in page.text
+    page = find_form(page, "Save").send(alice, on="2024-03-01")
+    assert "changed while you were editing" in page.text
+    find_form(page, "Save").send(alice)
+    assert Consumption.objects.values_list("note", "quantity", "rating", "how").get() == ("Soft", 2, 90, "given")
+    assert Bottle.objects.get().quantity == 4
+
+
+@pytest.mark.slow
+def test_a_name_that_is_set_back_on_an_old_page_is_not_called_saved(alice):
+    post(alice, "/cellar/diary/new", name="Krug", note="Fine")
+    form = open_form(alice, f"/cellar/diary/{Consumption.objects.get().pk}", "Save")
+    form.send(alice, name="Salon")
+    assert "changed while you were editing" in form.send(alice, name="Krug").text
