@@ -74,7 +74,7 @@ def test_a_correction_is_shown_first_and_has_only_what_was_changed_after_back(br
     form, _ = drink(browser, note="Lovley", quantity="2")
     Consumption.objects.update(rating=91)
     page = correct(browser, form, note="Lovely", quantity="2")
-    assert "It now says: 91/100 Lovley" in Page(page.text).words
+    assert "The saved entry says: 91/100 Lovley" in Page(page.text).words
     assert list_notes() == ["Lovley"]
     find_form(page, "Save").send(browser)
     assert Consumption.objects.values_list("note", "rating", "bottle__quantity").get() == ("Lovely", 91, 4)

@@ -146,7 +146,7 @@ def test_of_two_notes_on_one_entry_the_later_device_sees_the_first(alice: Client
     path = f"/cellar/diary/{Consumption.objects.get().pk}"
     seen = version_on(alice, path)
     post(phone, path, on="2024-03-01", note="Cherries", version=seen)
-    assert "It now says: Cherries" in post(alice, path, on="2024-03-01", note="Plums", version=seen)
+    assert "The saved entry says: Cherries" in post(alice, path, on="2024-03-01", note="Plums", version=seen)
     assert Consumption.objects.get().note == "Cherries"
     post(alice, path, on="2024-03-01", note="Cherries and plums", version=version_on(alice, path))
     assert Consumption.objects.get().note == "Cherries and plums"
