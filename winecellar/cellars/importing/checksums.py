@@ -9,6 +9,7 @@ import hashlib
 import re
 from collections.abc import Iterable
 from decimal import Decimal
+from typing import NamedTuple
 
 from pricing.text import one_line
 from winecellar.cellars.bottle_fields import FIELDS, BottleDetails
@@ -20,6 +21,13 @@ BOTTLE_FIELDS = sorted(name for each in FIELDS.values() if each.caption for name
 ENTRY_FIELDS = ConsumptionDetails._fields
 NOTE_FIELDS = tuple(name for name in NoteDetails._fields if name != "source_key")
 _OF_ENTRY = re.compile(r"d([0-9]{1,18})-[0-9a-f]+")
+
+
+class FileEdit(NamedTuple):
+    """The checksums of a row: as it was exported, and as the file has it now."""
+
+    exported: str
+    in_file: str
 
 
 def of_bottles(row_id: int, details: BottleDetails, quantity: int, on_order: int) -> str:
@@ -35,6 +43,13 @@ def of_entry(entry_id: int, entry: ConsumptionDetails) -> str:
 def of_note(note: NoteDetails) -> str:
     """Needs no ID, since a note without a bottle has a key of its own."""
     return "t" + _hash(_pick(note, NOTE_FIELDS))
+
+
+def fits(checksum: str, written: ConsumptionDetails | NoteDetails) -> bool:
+    """Returns whether a row of the diary is as it was exported."""
+    if isinstance(written, NoteDetails):
+        return checksum == of_note(written)
+    return checksum == of_entry(read_entry_id(checksum) or 0, written)
 
 
 def read_entry_id(checksum: str) -> int | None:

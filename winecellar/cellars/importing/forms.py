@@ -92,6 +92,7 @@ class MemberChoiceForm(forms.Form):
 
     added_by = forms.IntegerField(required=False)
     is_same = forms.BooleanField(required=False)
+    is_additional = forms.BooleanField(required=False)
 
 
 class ColumnPageForm(forms.Form):

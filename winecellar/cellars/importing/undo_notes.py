@@ -37,7 +37,8 @@ def undo_notes(import_: Import) -> int:
             added_ids.append(entry.pk)
     if restored:
         Consumption.objects.bulk_update(restored, sorted(fields), batch_size=CHUNK)
-    Consumption.objects.filter(pk__in=added_ids).delete()
+    with keeping_notes(import_.cellar):
+        Consumption.objects.filter(pk__in=added_ids).delete()
     return kept
 
 

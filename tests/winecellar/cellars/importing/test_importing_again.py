@@ -123,7 +123,7 @@ def test_bottles_that_the_newer_file_lacks_are_named_and_removed(finished):
     ]
     assert confirm(preview).report["fewer"] == 4
     assert held() == [("Musar", 4), ("Tondonia", 3)]
-    assert bring(sheet(MUSAR, TONDONIA)).report["new"] == 2
+    assert bring(sheet(MUSAR, TONDONIA)).report["more"] == 2
 
 
 @pytest.mark.slow
@@ -185,7 +185,7 @@ def test_bottles_that_an_earlier_release_imported_are_recognized(content, keys):
 
 
 @pytest.mark.slow
-def test_what_was_changed_here_stays_without_a_question_while_the_file_is_the_same():
+def test_what_was_changed_here_is_listed_but_stays_while_the_file_is_the_same():
     content = sheet(MUSAR, TONDONIA, BAROLO)
     bring(content)
     edit("Tondonia", paid=D(44), purchased_on=date(2021, 7, 7), quantity=5)
@@ -193,8 +193,59 @@ def test_what_was_changed_here_stays_without_a_question_while_the_file_is_the_sa
     drink("Musar")
     musar = Bottle.objects.get(name="Musar")
     services.move_bottles(cellar=cellar(), bottle_id=musar.pk, quantity=2, location="Kitchen", bin="", now=now())
-    assert is_settled(content)
-    assert look(content).report["gone"] == 1
+    before, preview = held("paid", "purchased_on", "location"), look(content)
+    assert offered(preview) == [
+        (
+            "Tondonia 2010",
+            "Change 3 bottles: price paid from €44.00 to €40.00; date bought from 7 Jul 2021 to 1 Jun 2021.",
+            False,
+        ),
+        ("Musar 2012", "Change 2 bottles: location from “Kitchen” to “Cellar”.", False),
+    ]
+    assert preview.report["gone"] == 1
+    confirm(preview)
+    assert held("paid", "purchased_on", "location") == before
+
+
+@pytest.mark.slow
+def test_a_restock_at_the_same_price_and_place_adds_to_its_row_and_can_be_undone():
+    def line(count, price=30, place="Cellar"):
+        return sheet(f"Musar,2012,{count},{price},2020-03-14,{place}")
+
+    bring(line(6))
+    drink("Musar", 2)
+    for quantity in (4, 6, 10):
+        latest = bring(line(quantity))
+        assert held() == [("Musar", quantity)]
+        assert is_settled(line(quantity))
+    assert (undo(latest), held()) == (0, [("Musar", 6)])
+    assert offered(look(line(1))) == [("Musar 2012", "Remove 5 bottles that the file doesn’t have.", True)]
+    bring(line(7, price=35))
+    assert held("paid") == [("Musar", 7, 35)]
+    confirm(look(line(9, price=35, place="Attic")), differences=[])
+    assert held("location") == [("Musar", 2, "Attic"), ("Musar", 7, "Cellar")]
+
+
+@pytest.mark.slow
+def test_the_changes_of_a_list_come_before_the_bottles_of_another():
+    bring(sheet(TONDONIA), "office.csv")
+    bring(sheet(MUSAR))
+    preview = look(sheet(MUSAR.replace("Cellar", "Attic")))
+    assert [(name, is_selected) for name, _, is_selected in offered(preview)] == [
+        ("Musar 2012", True),
+        ("Tondonia 2010", False),
+    ]
+
+
+@pytest.mark.slow
+def test_dates_that_the_form_refuses_are_left_out_of_any_list():
+    report = bring(sheet("Musar,2031,6,30,2030-03-14,Cellar")).report
+    assert held("vintage", "purchased_on") == [("Musar", 6, None, None)]
+    assert [column for column, *_ in report["left_out"]] == ["Vintage", "Bought"]
+    bring(b"Wine,Date drunk\nKrug,2030-01-01\n")
+    as_notes = {"0": {"use": "notes", "columns": ["name", "tasted_on", "rating"]}}
+    bring(b"Wine,Date,Rating\nRayas,2030-01-01,91\n", sheets=as_notes)
+    assert list(Consumption.objects.values_list("name", "on")) == [("Rayas", None)]
 
 
 @pytest.mark.slow
@@ -323,7 +374,7 @@ def test_an_older_export_does_not_bring_back_what_was_drunk_or_remove_what_was_a
     drink("Musar")
     bottle(name="Krug")
     preview = look(older)
-    assert [is_selected for *_, is_selected in offered(preview)] == [False]
+    assert [is_selected for *_, is_selected in offered(preview)] == [False, False]
     confirm(preview)
     assert held() == [("Krug", 1), ("Musar", 5)]
 
@@ -427,8 +478,8 @@ def test_other_grapes_are_a_difference():
 def test_grapes_that_the_owner_changed_are_kept_unless_they_accept_those_of_the_file():
     bring(valued("", grapes="Cinsault"))
     edit("Musar", grapes="Carignan")
-    assert offered(look(valued("", grapes="Cinsault"))) == []
-    assert [is_selected for *_, is_selected in offered(look(valued("", grapes="Grenache")))] == [False]
+    for grapes in ("Cinsault", "Grenache"):
+        assert [is_selected for *_, is_selected in offered(look(valued("", grapes=grapes)))] == [False]
 
 
 def test_changed_grapes_are_also_kept_in_a_row_that_does_not_remember_those_of_the_file():

@@ -125,7 +125,9 @@ def test_an_import_counts_the_bottles_that_it_has_removed_and_added(alice):
     report = upload(alice, "Wine,Vintage,Bottles\nMorgon,2020,2\nFleurie,2020,5\nKrug,2008,1\n")
     differences = re.findall(r'name="difference" value="(\w+)"', alice.get(report).text)
     page = post(alice, f"{report}/apply", difference=differences)
-    assert "Imported 5 bottles. Removed 3 bottles that the file doesn’t have." in page
+    assert (
+        "Imported 1 bottle. Added 4 bottles to earlier purchases. Removed 3 bottles that the file doesn’t have." in page
+    )
 
 
 @pytest.mark.slow

@@ -8,6 +8,7 @@ import pytest
 from tests.helpers.cellars.exports import INVENTORY, LIST, TODAY, read, tabs
 from tests.helpers.cellars.tables import lots
 from tests.helpers.cellars.tables import table as any_table
+from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 
 D = Decimal
 WINES = (
@@ -423,3 +424,35 @@ def test_a_column_that_is_named_as_a_date_is_never_a_price(name):
 @pytest.mark.parametrize("name", ["Cost to date", "Price on purchase date", "Preis am Kaufdatum"])
 def test_a_price_at_a_date_is_a_price(name):
     assert lots(table(f"Wine,Bottles,{name}", "Musar,1,45"), "paid") == [("Musar", 1, D(45))]
+
+
+TWO_TABLES = ("Musar 2012,1,70,,Huet Le Mont 2020,2,25", "Rayas 2010,3,28,,Vietti Barolo 2019,4,30")
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("Wine,Bottles,Price,,Wine,Bottles,Price", *TWO_TABLES),
+        ("Wine,Bottles,Price,,Whites,Qty,Price", *TWO_TABLES),
+        TWO_TABLES,
+        ("Qty,Wine,Qty,Wine", "1,Musar,2,Huet Le Mont", "3,Rayas,4,Vietti Barolo"),
+    ],
+)
+def test_tables_side_by_side_are_refused_with_that_cause(lines):
+    with pytest.raises(UnreadableCellarFileError, match="This file has tables side by side"):
+        table(*lines)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("Wine,Bottles,Price,,Summary,Bottles", "Musar,1,70,,Kitchen,2", "Rayas,3,28,,Garage,4"),
+        ("Wine,Bottles,Price,,Region,Bottles,Price", "Musar,1,70,,Bekaa,1,70", "Rayas,3,28,,Rhone,3,28"),
+        ("Wine,Bottles,Price,,Wine,Bottles", "Musar,1,70,,Rayas,3", "Rayas,3,28,,Musar,1"),
+        ("Wine,Bottles,Price,Name,Qty", "Musar,1,70,Anna,2", "Rayas,3,28,Ben,4"),
+        ("Wine,Bottles,Price,Wine", "Musar,1,70,Anna", "Rayas,3,28,Ben"),
+        ("Wine,Bottles,Price,Bottles", "Musar,1,70,2", "Rayas,3,28,4"),
+    ],
+)
+def test_other_columns_beside_a_table_refuse_nothing_and_no_count_becomes_a_price(lines):
+    assert lots(table(*lines), "paid") == [("Musar", 1, 70), ("Rayas", 3, 28)]

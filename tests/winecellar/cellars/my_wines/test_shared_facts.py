@@ -126,7 +126,7 @@ def test_a_corrected_name_keeps_all_vintages_the_rating_and_the_alerts_of_the_ho
 @slow
 def test_a_match_reaches_all_vintages_further_purchases_and_the_alert(alice):
     listed = {vintage: sell(HOLLIN, vintage) for vintage in (2018, 2019)}
-    first, second = (bottle(name="Aunt Ada’s red", vintage=vintage) for vintage in (2018, 2019))
+    first, second = (bottle(name="Aunt Ada’s red", vintage=vintage, bin="A") for vintage in (2018, 2019))
     post(alice, page_of(first), target="50", currency="GBP", any_vintage="no")
     post(alice, f"/cellar/bottles/{second.pk}/wine", wine=listed[2019].pk)
     buy(alice, name="Aunt Ada’s red")

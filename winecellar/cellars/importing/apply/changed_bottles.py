@@ -75,7 +75,8 @@ def _list_keys(row: HeldRow, accepted: Sequence[Difference], paired: Collection[
     pairs = row.pairs.values()
     if any(pair.lot.is_exported and pair.keys for pair in pairs):
         return row.keys
-    in_file = sum(pair.counts.total() for pair in pairs)
+    restocked = sum(each.count for each in accepted if each.kind is DifferenceKind.MORE)
+    in_file = sum(pair.counts.total() for pair in pairs) + restocked
     count = len(row.file_keys) - sum(each.count for each in accepted if each.kind is DifferenceKind.FEWER)
     # Both the file and the cellar now lack them. Numbered bottles are remembered for the diary.
     if is_listed and not row.is_numbered:

@@ -9,7 +9,7 @@ A record in `Import.notes` has an entry's `id`, and its `version` after the impo
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from datetime import date, datetime
 from typing import Any
 
@@ -34,16 +34,19 @@ def write_diary(
     *,
     noted: Mapping[int, ConsumptionDetails],
     changes: NoteChanges,
-    edits: Iterable[EntryDifference],
+    edits: Collection[EntryDifference],
     now: datetime,
 ) -> list[Record]:
     """Returns the value of `Import.notes`. Call it after writing the bottles. Raises UnreadableCellarFileError."""
     records = _add_to_drunk_bottles(cellar, noted)
     records += _mark_entries(cellar, changes.marked)
-    records += _join_earlier_notes(cellar, now)
+    added_ids = _add_entries(cellar, edits, now)
+    records += _join_earlier_notes(cellar, [each.stored.pk for each in edits if each.stored], now)
+    for entry in _lock_entries(cellar, added_ids):
+        records.append({"id": entry.pk, "version": entry.version, "bottle": entry.bottle_id})
     records += _join_new_notes(cellar, changes.joining, now)
     records += _add_new_notes(cellar, changes.new, now)
-    records += _write_edits(cellar, edits, now)
+    records += _write_edits(cellar, edits)
     return _combine(records)
 
 
@@ -70,8 +73,8 @@ def _mark_entries(cellar: Cellar, notes: Mapping[int, NoteDetails]) -> list[Reco
     return records
 
 
-def _join_earlier_notes(cellar: Cellar, now: datetime) -> list[Record]:
-    """Moves notes of earlier files into the entries of the bottles that were just imported."""
+def _join_earlier_notes(cellar: Cellar, edited_ids: Collection[int], now: datetime) -> list[Record]:
+    """Moves notes of earlier files into the entries of the bottles that were just imported, unless we edit them."""
     own = cellar.entries.filter(author=cellar.author_id).order_by("pk")
     imported = list(own.filter(created_at=now, bottle__isnull=False).select_related("bottle"))
     if not imported:
@@ -79,7 +82,7 @@ def _join_earlier_notes(cellar: Cellar, now: datetime) -> list[Record]:
     entries = EntriesByDay(imported)
     joined = {}
     records = []
-    for earlier in own.filter(bottle=None).exclude(source_key="").select_for_update():
+    for earlier in own.filter(bottle=None).exclude(source_key="").exclude(pk__in=edited_ids).select_for_update():
         note = describe_note(earlier)
         if entry := entries.take_with_room(note):
             _join(entry, note)
@@ -111,23 +114,28 @@ def _add_new_notes(cellar: Cellar, notes: Iterable[NoteDetails], now: datetime) 
     return [{"id": entry.pk, "version": entry.version} for entry in added]
 
 
-def _write_edits(cellar: Cellar, accepted: Iterable[EntryDifference], now: datetime) -> list[Record]:
+def _add_entries(cellar: Cellar, accepted: Iterable[EntryDifference], now: datetime) -> list[int]:
+    """Adds the entries of an exported diary that this one lacks, and returns their IDs."""
+    entries = [
+        Consumption(cellar=cellar, bottle_id=each.row.id, author_id=cellar.author_id, created_at=now, **each.values)
+        for each in accepted
+        if each.row and not each.stored
+    ]
+    return [entry.pk for entry in Consumption.objects.bulk_create(entries, batch_size=CHUNK)]
+
+
+def _write_edits(cellar: Cellar, accepted: Iterable[EntryDifference]) -> list[Record]:
     """Writes the edits of an exported diary."""
     written: dict[int, Record] = {}
     for each in accepted:
-        bottle_id = each.row.id if each.row else None
         if entry := each.stored:
-            before = written.setdefault(entry.pk, {"before": {}})["before"]
+            record = written.setdefault(entry.pk, {"id": entry.pk, "before": {}, "bottle": entry.bottle_id})
             for name, value in each.values.items():
                 former = getattr(entry, name)
-                before[name] = former.isoformat() if isinstance(former, date) else former
+                record["before"][name] = former.isoformat() if isinstance(former, date) else former
                 setattr(entry, name, value)
             cellar.entries.filter(pk=entry.pk).update(**each.values)
-        else:
-            entry = cellar.entries.create(
-                bottle_id=bottle_id, author_id=cellar.author_id, created_at=now, **each.values
-            )
-        written.setdefault(entry.pk, {}).update(id=entry.pk, version=entry.version, bottle=bottle_id)
+            record["version"] = entry.version
     return list(written.values())
 
 

@@ -242,7 +242,7 @@ def _pair_exported(lots: Iterable[Lot], by_key: Mapping[str, HeldRow]) -> tuple[
             row = _find_exported_row(lot, known_keys, by_key)
             row.pairs[id(lot)] = Pair(lot, Counter({**row.unpaired, Whereabouts.GONE: 0}), known_keys)
             row.unpaired = dict.fromkeys(Whereabouts, 0)
-        elif _is_in_one_place(lot) and not lot.entries and lot.checksum != NOT_IN_CELLAR:
+        elif _is_in_one_place(lot) and lot.checksum != NOT_IN_CELLAR:
             sought.append(_Sought(lot, lot.quantity + lot.on_order, []))
         else:
             new.append(lot)

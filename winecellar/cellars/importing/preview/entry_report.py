@@ -24,6 +24,8 @@ def describe_entry_difference(difference: EntryDifference) -> dict[str, str]:
     assert wine is not None, "an entry names its wine, or its bottles do"
     if stored:
         change = labels.ENTRY_CHANGED.format(fields=_list_changes(stored, difference.values))
+        if "quantity" in difference.values:
+            change += f" {labels.ENTRY_KEEPS_STOCK}"
     else:
         texts = _format_fields(Consumption(**difference.values))
         fields = (f"{caption} {text}" for caption, text in texts.items() if text)

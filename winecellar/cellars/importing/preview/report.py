@@ -18,6 +18,7 @@ from winecellar.cellars.importing.compare.differences import (
     COMPARED,
     Difference,
     DifferenceKind,
+    Doubt,
 )
 from winecellar.cellars.importing.entry_changes import EntryDifference
 from winecellar.cellars.importing.match import identify
@@ -63,8 +64,7 @@ def make_report(plan: Plan, differences: Sequence[Difference], entries: Sequence
     of_bottles = [each for each in differences if each.kind is not DifferenceKind.BOUGHT_AGAIN]
     of_bottles.sort(key=lambda each: list(DifferenceKind).index(each.kind))
     listed: list[Difference | EntryDifference] = [*of_bottles, *entries]
-    # Those that we do not suggest come first, since they are only accepted one by one.
-    listed.sort(key=lambda each: not each.doubt)
+    listed.sort(key=_rank)
     return {
         "table": parsed.table,
         "rows": parsed.rows,
@@ -118,6 +118,13 @@ def make_report(plan: Plan, differences: Sequence[Difference], entries: Sequence
         "has_only_notes": bool(parsed.notes) and not (parsed.lots or parsed.consumed),
         **report_notes(plan.notes),
     }
+
+
+def _rank(difference: Difference | EntryDifference) -> int:
+    """Puts doubtful changes first, since they are only accepted one by one, and last what the file has not changed."""
+    if difference.doubt in (Doubt.OLDER, Doubt.OTHER_LIST):
+        return 2
+    return 0 if difference.doubt else 1
 
 
 def report_other_purchases(plan: Plan, copies: Iterable[Copy]) -> list[list[str]]:

@@ -42,18 +42,18 @@ def preview_file(
 
 
 def compare_with_member(
-    *, cellar: Cellar, import_id: int, added_by: int | None, is_same: bool, now: datetime
+    *, cellar: Cellar, import_id: int, added_by: int | None, is_same: bool, now: datetime, is_additional: bool = False
 ) -> Import:
     """Makes a new preview, for which the file does or does not list the bottles that another member has added.
 
-    Raises Import.DoesNotExist and UnreadableCellarFileError.
+    If it `is_additional`, it lists nobody's. Raises Import.DoesNotExist and UnreadableCellarFileError.
     """
     import_ = select_imports(cellar).get(pk=import_id, state=Import.State.PREVIEW)
     file, options = file_of(import_), ImportOptions.of(import_)
     same_as = [each for each in options.same_as if each != added_by]
     if is_same:
         same_as.append(added_by)
-    options = options._replace(same_as=same_as)
+    options = options._replace(same_as=same_as, is_additional=is_additional or options.is_additional)
     return preview_file(cellar=cellar, file_name=file.name, content=file.content, options=options, now=now)
 
 

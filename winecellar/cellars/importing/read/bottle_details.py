@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, date, datetime
 from functools import cache, lru_cache, partial
@@ -24,7 +24,7 @@ from winecellar.cellars.bottle_fields import (
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.bottles.cells import RowError
 from winecellar.cellars.importing import labels
-from winecellar.cellars.importing.parsed_rows import ParsedFile, UnreadableCellarFileError
+from winecellar.cellars.importing.parsed_rows import ParsedFile, StoredBottles, UnreadableCellarFileError
 from winecellar.cellars.importing.read import price_cells, wine_names, words
 from winecellar.cellars.importing.read.date_cells import find_date, make_date_parser
 from winecellar.cellars.importing.read.price_cells import NO_PRICE, Price
@@ -55,7 +55,8 @@ _in_declared_order = itemgetter(*FIELDS)
 class Formats(NamedTuple):
     """How the owner says that the file is written; empty values are detected. `currency` is that of the cellar.
 
-    `today` is the day of the import, which dates the market values that the file does not.
+    `today` is the day of the import, which dates the market values that the file does not. `stored` are the
+    cellar's rows by their keys, which show what was typed into our export.
     """
 
     today: date
@@ -64,6 +65,7 @@ class Formats(NamedTuple):
     currency: str = "USD"
     is_currency_chosen: bool = False
     rating_scale: int = 0
+    stored: Mapping[str, StoredBottles] = {}
 
 
 class DetailsReader:

@@ -226,9 +226,16 @@ def may_name_price(column: Column) -> bool:
 def _is_money(column: Column, sheet: WholeSheet) -> bool:
     if column.kind:
         return column.kind in TOPICS
-    if read_name(column.name).is_date:
+    if read_name(column.name).is_date or _is_another_count(column, sheet):
         return False
     return bool(column.name) and most(sheet.values(column.place), kinds.is_price)
+
+
+def _is_another_count(column: Column, sheet: WholeSheet) -> bool:
+    """Returns whether an unused column has the header of a quantity, and nothing in it says money."""
+    if column.resembles != "quantity" or column.evidence is not Evidence.NAME or column.currency:
+        return False
+    return most(sheet.values(column.place), kinds.is_count)
 
 
 def _rank_candidate(column: Column) -> tuple[bool, bool, Evidence]:

@@ -15,6 +15,7 @@ from winecellar.cellars.importing.read.layout import NAMING
 from winecellar.cellars.importing.read.price_cells import NO_PRICE
 from winecellar.cellars.importing.read.programs import CELLARTRACKER, VIVINO
 from winecellar.cellars.importing.read.sheet_cells import Cells
+from winecellar.cellars.importing.read.typed_values import TypedValues
 from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, NoteDetails, make_content_key
 
 DATE_KINDS = ("tasted_on", "consumed_on", "purchased_on")  # a column that is only called “Date” has the last
@@ -31,8 +32,8 @@ _VIVINO_MENTION = re.compile(r"@\[[0-9]+\|[0-9]+\|([^\[\]]*)\]")  # @[1|649078|A
 class NoteReader:
     """Adds the notes of one sheet to the parsed file. Each gets a key, by which a later import knows it."""
 
-    def __init__(self, fields: DetailsReader) -> None:
-        self.fields, self.program = fields, fields.program
+    def __init__(self, fields: DetailsReader, typed: TypedValues) -> None:
+        self.fields, self.typed, self.program = fields, typed, fields.program
         self.by_key: dict[str, FileNote] = {}
 
     def read(self, index: int, row: Cells) -> str:
@@ -45,7 +46,10 @@ class NoteReader:
         wine = self.fields.details(
             index, row, name=name, vintage=vintage, size_ml=ONE_BOTTLE.size_ml, paid=NO_PRICE, pack=1
         )
-        details = self._describe(row, wine)
+        details = self.typed.check_opinion(row, self._describe(row, wine))
+        if not self.typed.is_as_exported(row, details):
+            kind = next((kind for kind in DATE_KINDS if getattr(row, kind)), "")
+            details = details._replace(on=self.typed.keep_possible(kind, details.on))
         # People also scan labels in shops, so Vivino's date does not say that they tasted the wine.
         was_tasted = row.keys or (details.on and self.program is not VIVINO)
         if not (details.rating or details.note or details.liked is not None or details.is_flawed or was_tasted):

@@ -16,6 +16,7 @@ from winecellar.cellars.importing.read.questions import list_questions
 from winecellar.cellars.importing.read.repeated_sheets import find_repeated_sheets
 from winecellar.cellars.importing.read.sheet_cells import KeptSheet
 from winecellar.cellars.importing.read.sheet_reader import CellarLimits, SheetReader
+from winecellar.cellars.importing.read.side_by_side import check_single_table
 from winecellar.cellars.importing.read.whole_sheet import WholeSheet
 from winecellar.cellars.importing.read.words import Use
 
@@ -38,6 +39,9 @@ def read_file(file: CellarFile, formats: Formats, limits: CellarLimits) -> Parse
         sheets = [_keep(*study_sheet(file, index, sheet)) for index, sheet in enumerate(open_sheets(file, limits))]
     sheets = _leave_out_uncounted(sheets, parsed)
     sheets = _leave_out_views(file, sheets, parsed, formats, limits)
+    for sheet in sheets:
+        if sheet.whole:
+            check_single_table(sheet.layout, sheet.whole)
     _check_total(sheets, limits)
 
     for sheet in sheets:
