@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Hashable
 from contextlib import suppress
 from datetime import datetime
+from functools import partial
 
 from django.db import transaction
 from django.db.models import QuerySet
@@ -26,20 +27,33 @@ from winecellar.cellars.user_cellars import find_own_cellar
 
 
 def preview_own_cellar(*, shared: Cellar, own: Cellar, now: datetime) -> Import:
-    """Previews an import of a member's own cellar into the shared one. Raises UnreadableCellarFileError."""
+    """Previews an import of a member's own cellar into the shared one. Raises UnreadableCellarFileError.
+
+    Its bottles are additional ones, unless another member has added the same wines.
+    """
     content = "".join(export_without_others(own)).encode()
-    options = ImportOptions(is_additional=True)
-    return preview_file(cellar=shared, file_name=labels.OWN_BOTTLES_FILE, content=content, options=options, now=now)
+    preview = partial(preview_file, cellar=shared, file_name=labels.OWN_BOTTLES_FILE, content=content, now=now)
+    compared = preview()
+    return compared if needs_answer(compared) else preview(options=ImportOptions(is_additional=True))
+
+
+def needs_answer(import_: Import) -> bool:
+    """Returns whether a copy waits for its owner to say if their bottles are those that the household has."""
+    is_copy = import_.file_name == labels.OWN_BOTTLES_FILE and import_.state == Import.State.PREVIEW
+    return is_copy and bool(import_.report.get("common_wines")) and not ImportOptions.of(import_).same_as
 
 
 @transaction.atomic
 def bring_own_cellar(*, user_id: int, now: datetime) -> Import:
     """Imports a new member's own cellar. It only adds: bottles that the household has stay as they are.
 
+    Returns a preview if it `needs_answer`.
     Raises UnreadableCellarFileError and CellarRefusedError if there is no room.
     """
     shared, own = get_or_create_cellar(user_id=user_id, now=now), find_own_cellar(user_id)
     preview = preview_own_cellar(shared=shared, own=own, now=now)
+    if needs_answer(preview):
+        return preview
     import_ = apply_import(cellar=shared, import_id=preview.pk, differences=(), now=now)
     # An import leaves out the entries of bottles that the cellar has already.
     on_bottles = own.entries.filter(author=own.author_id, bottle__isnull=False)

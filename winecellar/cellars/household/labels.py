@@ -19,12 +19,16 @@ JOIN_AFTER_SIGN_IN = "To join the cellar, open the invitation again once you’r
 JOINED = "You have joined the cellar."
 BROUGHT = "You have joined the cellar, and brought a copy of your own."
 NOT_BROUGHT = "You have joined the cellar, but we couldn’t copy your own. {reason}"
+BROUGHT_AFTER_ANSWER = (
+    "You have joined the cellar. We haven’t copied your own yet, because both have some of the same wines."
+)
 BROUGHT_IN_PART = "You have joined the cellar. We couldn’t copy some rows of your own, which are listed below."
 LEFT = "You have left the shared cellar. This is your own."
 REMOVED = "{name} no longer has access to this cellar."
 REVOKED = "The invitation was revoked."
 REVOKED_TOO_LATE = "This invitation was already used or revoked."
 OWN_BOTTLES_FILE = "Copy of own cellar"
+DEPARTURE_FILE = "my-bottles-{day:%Y-%m-%d}"  # without its ending
 
 
 def describe_contents(bottles: int, notes: int) -> str:

@@ -137,7 +137,7 @@ def copy_own_bottles(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 def export_departure(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     """Downloads the bottles that the user had added to a cellar when they left it."""
     departure = departures.select_departures(signed_in_user(request).pk).get(pk=pk)
-    name = f"my-bottles-{departure.left_at:%Y-%m-%d}.csv"
+    name = f"{labels.DEPARTURE_FILE.format(day=departure.left_at)}.csv"
     return HttpResponse(
         departure.copy,
         content_type="text/csv; charset=utf-8",

@@ -69,6 +69,9 @@ def _bring_own_cellar(request: HttpRequest, user: User) -> HttpResponse:
     except (UnreadableCellarFileError, CellarRefusedError) as error:
         messages.error(request, labels.NOT_BROUGHT.format(reason=error))
         return redirect("household")
+    if copies.needs_answer(import_):
+        messages.info(request, labels.BROUGHT_AFTER_ANSWER)
+        return redirect("import", pk=import_.pk)
     if import_.report["rejected"]:
         messages.error(request, labels.BROUGHT_IN_PART)
         return redirect("import", pk=import_.pk)

@@ -4,17 +4,25 @@ import pytest
 
 from tests.helpers.cast import person
 from tests.helpers.cellars.cast import bottle, cellar
-from tests.helpers.cellars.household.cast import accept, browser, get, link, member, opens, post
+from tests.helpers.cellars.household.cast import accept, browser, download, get, link, member, opens, post, upload
 from tests.helpers.cellars.my_wines.cast import note
-from tests.helpers.pages.forms import read_forms_and_links
+from tests.helpers.pages.forms import find_form, read_forms_and_links
 from winecellar.accounts.personal_data import erase_account
-from winecellar.cellars.models import Import, Membership
+from winecellar.cellars.models import Departure, Import, Membership
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("alice")]
 
 
 def joins(brings="yes"):
     return post(browser("bob"), link(), name="Bobby", brings=brings)
+
+
+def answers(button):
+    """Answers the question of Bob's copy, and returns the path of the next preview."""
+    bob = browser("bob")
+    page = bob.get(f"/cellar/imports/{Import.objects.get(state='preview').pk}")
+    assert "/apply" not in page.text
+    return find_form(page, button).send(bob)["Location"]
 
 
 def texts(owner="alice"):
@@ -49,6 +57,7 @@ def test_bringing_leaving_and_bringing_again_doubles_nothing():
         note("Thin", by="bob")
     assert "Bring your 5 bottles and 3 notes?" in get(bob, link())
     joins()
+    accept(bob, answers("Add mine as other bottles"))
     accept(bob, bob.post("/cellar/household/copy")["Location"])
     opens(bob, cellar().bottles.get(quantity=5), "Together")
     post(bob, "/cellar/household/leave")
@@ -96,3 +105,37 @@ def test_the_last_member_keeps_their_notes_when_the_cellar_is_deleted():
     erase_account(user=person())
     post(browser("bob"), "/cellar/household/leave", delete="1")
     assert texts("bob") == ["Later", "Thin"]
+
+
+@pytest.mark.parametrize(("answer", "stock"), [("Compare bottles", [3, 6]), ("Add mine", [3, 3, 5, 6])])
+def test_a_couple_with_the_same_spreadsheet_is_asked_before_anything_is_copied(alice, answer, stock):
+    bob = browser("bob")
+    for client in (alice, bob):
+        accept(client, upload(client, "Wine,Bottles\nMusar,6\nRayas,3\n"))
+    opens(bob, cellar("bob").bottles.get(name="Musar"), "Firm")
+    assert "Ali also added 2 of these wines. Are yours the same bottles" in joins()
+    assert cellar().bottles.count() == 2
+    accept(bob, answers(answer))
+    assert (sorted(cellar().bottles.values_list("quantity", flat=True)), texts()) == (stock, ["Firm"])
+
+
+def test_the_file_of_a_former_member_brings_their_whole_diary_home_and_ends_the_notice():
+    def diary():
+        return sorted(
+            (each.note, each.quantity, each.how, bool(each.bottle_id)) for each in cellar("bob").entries.all()
+        )
+
+    bob = browser("bob")
+    opens(bob, bottle(quantity=6, inside=cellar("bob")), "Firm")
+    joins()
+    path = f"/cellar/bottles/{cellar().bottles.get().pk}/open"
+    post(bob, path, on="2024-04-01", quantity=2)
+    post(bob, path, on="2024-04-01", how="given", note="To Mum")
+    assert "import that file" in post(bob, "/cellar/household/leave")
+    before, departure = diary(), Departure.objects.get()
+    file = download(bob, f"/cellar/household/former/{departure.pk}/export")
+    imported = accept(bob, upload(bob, file, f"my-bottles-{departure.left_at:%Y-%m-%d} (1).csv"))
+    assert diary() == [("", 2, "drunk", True), ("Firm", 1, "drunk", True), ("To Mum", 1, "given", True)]
+    assert "import that file" not in get(bob, "/cellar")
+    assert "The import was undone." in post(bob, f"{imported}/undo")
+    assert diary() == before
