@@ -7,6 +7,7 @@ import copy
 import html
 import json
 import re
+from datetime import timedelta
 from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
 from urllib.parse import parse_qsl, urlsplit
@@ -22,6 +23,7 @@ LIST = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
 HEADER = ["ID", "Type", "SKU", "Name", "Published", "Visibility in catalog", "In stock?", "Stock", "Sale price"]
 HEADER += ["Regular price", "Parent", "Attribute 1 name", "Attribute 1 value(s)"]
 BY_ID = "/?post_type=product&p="
+BUTTON = b"<button>Add to cart"
 SENDER = "X-WC-Webhook-Source"
 DOLLAR = "&#36;"
 OWN_PRICES = {
@@ -75,6 +77,7 @@ class WooCommerceShop(ModelShop):
         self.discount, self.visitors_factor = 0, Decimal(1)
         self.ignores_include = self.locates_visitors = False
         self.our_vat = 20
+        self.has_quantity_field = True
         self.account: Viewer | None = None
         self.listed_attributes: list[dict] = []  # of each product in its list
         self.address: str | None = site.url("/")  # as its webhooks name it
@@ -197,10 +200,19 @@ class WooCommerceShop(ModelShop):
             if product.status == "publish":
                 paths.append(f"/product/{product.handle}/")
                 for path in (paths[-1], f"{BY_ID}{product.id}"):
-                    self.site.shows(
-                        path, self._write_page(product), headers={"Content-Type": "text/html; charset=utf-8"}
-                    )
+                    self._show_page(path, self._write_page(product))
         self.publish_sitemap(paths)
+
+    def _show_page(self, path: str, page: bytes) -> None:
+        """PHP's `uniqid` gives the field for the quantity the time of each request. A cache keeps an earlier one."""
+
+        def write_time() -> None:
+            at = timezone.now() - timedelta(minutes=1 if self._is_list_frozen else 0)
+            field = f'<input id="quantity_{int(at.timestamp()):08x}{at.microsecond:05x}" name="quantity" value="1">'
+            answer.body = page.replace(BUTTON, field.encode() + BUTTON) if self.has_quantity_field else page
+
+        answer = Answer(page, headers={"Content-Type": "text/html; charset=utf-8"}, before=write_time)
+        self.site.answers[path] = answer
 
     def _write_page(self, product: Product) -> bytes:
         price = min(self.our_viewer.pays(variant.entered) for variant in product.variants) * self.page_factor

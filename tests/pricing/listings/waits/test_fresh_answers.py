@@ -141,6 +141,55 @@ def test_a_cached_whole_list_keeps_no_old_price_online_and_is_read_twice(site, p
     assert (shop.offers(), count_lists(site)) == (shop.best_prices(), 2)
 
 
+@pytest.mark.parametrize("has_quantity_field", [True, False])
+def test_a_cached_page_does_not_confirm_the_price_before_a_rise(site, has_quantity_field):
+    shop = followed(site, "whole list")
+    shop.has_quantity_field = has_quantity_field
+    with shop.cached_list():
+        reprice(shop, shop.products[0], 80)
+        shop.settle()
+        cast.alert("90", wine=Wine.objects.get(name__endswith=" 1"))
+        for minutes in (0, 5, 5):
+            shop.pass_minutes(minutes)
+            assert (BOTTLE in shop.offers(), mail.outbox) == (False, [])
+    shop.pass_minutes(5)
+    assert (shop.offers(), mail.outbox, count_lists(site)) == (shop.best_prices(), [], 2)
+
+
+def test_a_cached_page_does_not_confirm_the_first_of_two_changes(site):
+    shop = followed(site, "whole list")
+    reprice(shop, shop.products[0], 60)
+    shop.settle()
+    assert shop.offers()[BOTTLE] == 72
+    with shop.cached_list():
+        for _ in range(2):
+            reprice(shop, shop.products[0], 80)
+            shop.settle()
+            assert BOTTLE not in shop.offers()
+
+
+def test_a_page_that_is_cached_after_its_fresh_answer_hides_nothing(site):
+    shop = followed(site, "whole list")
+    shop.report_product(shop.products[0])
+    shop.settle()
+    with shop.cached_list():
+        shop.pass_minutes(5)
+        assert shop.offers() == shop.best_prices()
+
+
+def test_another_size_at_the_same_price_does_not_confirm_the_price_before_a_rise(site):
+    shop = followed(site, "whole list")
+    sized = shop.products[2]
+    reprice(shop, sized, 60)
+    shop.settle()
+    assert shop.offers() == shop.best_prices()
+    kept = {path: answer for path, answer in site.answers.items() if "/wc/store/" in path}
+    site.in_front = lambda path: kept.get(path.partition("&_=")[0].partition("&include=")[0]) or site.answer(path)
+    reprice(shop, sized, 65)
+    shop.settle()
+    assert (ShopWine(3) in shop.offers(), shop.offers()[ShopWine(3, 1500)]) == (False, 72)
+
+
 def test_a_shopify_wine_whose_stock_is_not_tracked_does_not_sell_out_and_its_cut_is_emailed(site):
     shop = ShopifyShop(site, [wine := simple(11, 1, 72)])
     shop.follow()

@@ -77,16 +77,19 @@ def test_a_shop_that_only_refuses_single_products_keeps_its_offers_while_its_lis
     assert shop.offers() == shop.best_prices()
 
 
+@pytest.mark.parametrize(("has_pages", "minutes"), [(True, 5), (False, 15)])
 @pytest.mark.parametrize("tax_factor", ["1", "1.2"])
-def test_a_rise_that_a_cached_list_lacks_hides_the_offer_until_the_list_has_it(site, tax_factor):
+def test_a_rise_that_a_cached_list_lacks_hides_the_offer_until_the_list_has_it(site, tax_factor, has_pages, minutes):
     shop = WooCommerceShop(site, [wine := simple(11, 1, 40), simple(90, 9, 50)], tax_factor=tax_factor)
+    if has_pages:
+        shop.show_pages()
     shop.follow()
     site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
     with shop.cached_list():
         reprice(shop, wine, 45)  # less than the old price with VAT
         watch(shop, target=shop.shown(Decimal(42)))
         assert shop.offers().keys() == {ShopWine(9)}
-    shop.pass_minutes(15)
+    shop.pass_minutes(minutes)
     assert (shop.offers(), mail.outbox) == (shop.best_prices(), [])
 
 
