@@ -91,6 +91,17 @@ def test_a_page_that_always_fails_holds_up_no_other_and_its_old_price_does_not_r
     assert (BOTTLE in shop.offers(), shop.offers()[ShopWine(2)]) == (False, 96)
 
 
+def test_a_page_that_the_sitemap_reports_as_changed_has_no_offer_while_the_shop_fails(site):
+    shop = followed(site, "pages")
+    SitemapPage.objects.filter(system_id="woocommerce/11").update(is_changed=True)
+    with shop.outage(Answer(status=502)):
+        shop.check()
+    assert shop.offers().keys() == shop.best_prices().keys() - {BOTTLE}
+    shop.pass_minutes(15)
+    shop.check()
+    assert shop.offers() == shop.best_prices()
+
+
 @pytest.mark.parametrize("way", ["pages", "list"])
 def test_a_webhook_that_comes_during_an_answer_gets_another(site, way):
     shop = followed(site, way)
