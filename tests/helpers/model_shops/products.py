@@ -41,10 +41,11 @@ class Product:
     has_password: bool = False
     year: int = 2019
     draft_name: str = ""  # such as “AUTO-DRAFT”
+    size_in_name: str = ""
 
     @property
     def name(self) -> str:
-        return self.draft_name or f"Domaine Essai Cuvée {self.cuvee} {self.year}"
+        return self.draft_name or f"Domaine Essai Cuvée {self.cuvee} {self.year} {self.size_in_name}".rstrip()
 
     @property
     def handle(self) -> str:

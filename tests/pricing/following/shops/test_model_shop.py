@@ -316,6 +316,8 @@ class RandomMerchant:
     def make_simple(self, product, _):
         product.variants = [Variant(product.id, Decimal(self.random.randint(20, 45)))]
         product.shared_stock = None
+        if self.set_up.is_read_by_pages:  # we do not guess the size on a page that has had several
+            product.size_in_name = "75cl"
         self.shop.report_product(product)
 
     def rename(self, product, _):
