@@ -16,6 +16,7 @@ from alerts.deliver.digest import generate
 from alerts.hooks import list_alert_currencies
 from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
+from pricing.catalogues import missing_rows
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import rates
@@ -118,6 +119,9 @@ SCHEDULE = [
         heartbeat=6 * HOUR, time_limit=4 * MINUTE),
     # Ends the offers of unreadable shops and silent merchants.
     Job("unconfirmed-offers", "35 * * * *", lapses.end_unconfirmed_offers,
+        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
+    # Marks the wines as out of stock that their merchants' lists have not had for a week.
+    Job("missing-wines", "20 * * * *", missing_rows.sell_out_all,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Ends the offers whose sale or expiry date has passed.
     Job("expired-offers", "*/5 * * * *", stated_ends.end_expired_offers,

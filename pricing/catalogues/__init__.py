@@ -5,7 +5,6 @@
 3. `diff.py` finds the rows that differ from the merchant's last file.
 4. `row_recorder.py` turns these into prices with `row_interpreter.py`, and records them.
 5. `missing_rows.py` ends the offers of rows that the file lacks, unless it is a part (`completeness.py`).
-   `renamed_rows.py` finds those that may only have another ID, and `reworded_rows.py` those with another title too.
 6. `report.py` says what became of the rows, and `changes.py` names the wines that have changed.
 
 `sheet_form.py`, `column_choices.py` and `corrected_columns.py` mend a misread file. `wine_tables.py` adds wines without

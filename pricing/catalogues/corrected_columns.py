@@ -28,6 +28,7 @@ from pricing.listings.identifying import identify, wine_store
 from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, PriceHistory, Wine
+from pricing.models.offers import IS_LAPSED
 from pricing.names.listed import MatchedBy
 from pricing.offers.services import INSTANT
 
@@ -93,7 +94,7 @@ def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 def find_unconfirmed(file: CatalogueFile) -> list[str]:
     """Returns the listings whose rows were rejected or unclear, and whose offers have only lapsed or stayed."""
-    has_lapsed = Q(withdrawn_at=F("lapsed_at"), lapsed_at__gte=file.as_of)
+    has_lapsed = IS_LAPSED & Q(lapsed_at__gte=file.as_of)
     offers = AnyOffer.objects.filter(merchant=file.merchant_id, wine=OuterRef("wine"), terms=OuterRef("terms"))
     unconfirmed = offers.filter(has_lapsed | Q(withdrawn_at=None, seen_at__lt=file.as_of))
     listings = Listing.objects.filter(Exists(unconfirmed), merchant=file.merchant_id, in_file=True)

@@ -11,6 +11,7 @@ from django.db import transaction
 from pricing.listings import state, wine_offers
 from pricing.listings.wine_offers import EndedListing, ShopProduct, lock_wines
 from pricing.models import AnyOffer, Listing, Merchant
+from pricing.models.offers import IS_LAPSED
 from pricing.offers.services import INSTANT, withdraw_offers
 
 MISSING_REASON = "missing from the shop’s list"
@@ -66,6 +67,22 @@ def end_products(
         ended += _find_without_price([listing], at, reasons[listing.system_id], is_lapse=is_lapse)
     state.save(listings)
     wine_offers.end_offers(merchant, ended, lock_wines(listing.wine_id for listing in listings), attributes, now)
+
+
+def sell_out(merchant: Merchant, source_ids: Sequence[str], *, reason: str, at: datetime, now: datetime) -> None:
+    """Marks the lapsed offers of these listings as sold out, unless they have returned. Call it in a transaction."""
+    listings = [each for each in _lock(merchant, source_ids) if each.price is None and not each.in_file]
+    for listing in listings:
+        state.remove_price(listing, at)
+    state.save(listings)
+    wines = lock_wines(listing.wine_id for listing in listings)
+
+    of_wines = AnyOffer.objects.filter(merchant=merchant, wine__pk__any_of=wines)
+    lapsed = set(of_wines.filter(IS_LAPSED).values_list("wine_id", "terms"))
+    on_sale = Listing.objects.filter(merchant=merchant, wine__pk__any_of=wines, price__isnull=False)
+    gone = lapsed - set(on_sale.values_list("wine_id", "terms"))
+    ended = _find_without_price(listings, at, reason, is_lapse=False)
+    wine_offers.end_offers(merchant, [each for each in ended if each.wine_terms in gone], wines, {}, now)
 
 
 def restore(merchant: Merchant, prices: Mapping[str, Decimal | None], *, removed_at: datetime, now: datetime) -> None:

@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 
 from django.db import transaction
-from django.db.models import F, Q
+from django.db.models import Q
 
 from pricing import labels
 from pricing.listings import state, wine_offers
@@ -17,6 +17,7 @@ from pricing.listings.state import (
 )
 from pricing.listings.wine_offers import EndedListing, lock_wines
 from pricing.models import AnyOffer, Listing, Merchant
+from pricing.models.offers import IS_LAPSED
 from pricing.names import matching
 from pricing.names.listed import ListedPrice, MatchedBy
 from pricing.offers.services import INSTANT, record_observations
@@ -77,7 +78,7 @@ def match(
 def _time_after_lapse(listing: Listing, at: datetime) -> datetime:
     """Returns the time for a listing's price. If our doubt about it has let the offer lapse, it follows that."""
     offers = AnyOffer.objects.filter(merchant=listing.merchant_id, wine=listing.wine_id, terms=listing.terms)
-    lapsed = offers.filter(withdrawn_at=F("lapsed_at"), seen_at__range=(at, at + SAME_FILE))
+    lapsed = offers.filter(IS_LAPSED, seen_at__range=(at, at + SAME_FILE))
     seen_at = lapsed.values_list("seen_at", flat=True).first()
     return seen_at + INSTANT if seen_at else at
 

@@ -15,11 +15,12 @@ from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 
-from django.db.models import F, Q, QuerySet
+from django.db.models import Q, QuerySet
 
 from jobs.lib.database import execute
 from pricing.listings import joining, state
 from pricing.models import AnyOffer, Listing, Merchant
+from pricing.models.offers import IS_LAPSED
 from pricing.names.listed import ListedPrice
 
 IS_SHOP_PRODUCT = ~Q(system_id="", handle="")
@@ -71,7 +72,7 @@ def keep_sold_out(
     """
     ended = [listing for listing in uncounted.values() if listing.system_id and listing.price is None]
     offers = AnyOffer.objects.filter(merchant=merchant, wine__in=[listing.wine_id for listing in ended])
-    lapsed = set(offers.filter(withdrawn_at=F("lapsed_at")).values_list("wine_id", "terms"))
+    lapsed = set(offers.filter(IS_LAPSED).values_list("wine_id", "terms"))
     sold_out = {listing.source_id for listing in ended if (listing.wine_id, listing.terms) not in lapsed}
     return [replace(row, in_stock=False) if row.source_id in sold_out else row for row in rows]
 

@@ -3,7 +3,7 @@
 from datetime import UTC
 
 from django.db import models
-from django.db.models import Q
+from django.db.models import F, Q
 from django.db.models.functions import Now, TruncMinute
 
 from pricing.models.fields import (
@@ -19,6 +19,7 @@ from pricing.models.offer_details import OfferDetails
 from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
+IS_LAPSED = Q(withdrawn_at=F("lapsed_at"))  # any other offer that has ended is out of stock
 
 
 # Remove after 0.16.0: the table's partitions, pricing_offer and pricing_specialoffer, since 0.15.0 restores no backup

@@ -3,26 +3,31 @@
 from datetime import timedelta
 from decimal import Decimal
 from importlib import import_module
+from unittest import mock
 from zlib import crc32
 
 import pytest
+from django.core import mail
 from django.core.management import call_command
 from django.urls import reverse
+from django.utils import timezone
 
 from jobs.lib.database import execute
-from pricing.catalogues import report
+from jobs.testing import run_job, run_pending
+from pricing.catalogues import importer, report, row_source
 from pricing.catalogues.completeness import SAMPLE_SIZE, ListOutline, is_new_size
 from pricing.catalogues.open_questions import find_open_questions, find_remedy
-from pricing.models import AnyOffer, CatalogueSettings, Listing, MissingRow
+from pricing.models import AnyOffer, CatalogueSettings, Listing, MissingRow, PriceSource, Wine
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
+from tests.helpers import cast
 from tests.helpers.cast import NOW
-from tests.helpers.catalogues.importing import HEAD, at, csv, prices, row, shelf, taken
-from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.importing import at, csv, go_on, prices, received, row, shelf, taken
 from tests.helpers.pricing.admin import staff
 
 ALL, NINE, SEVEN, FOUR = range(1, 11), range(1, 10), range(1, 8), range(1, 5)
 REDS, WHITES = range(1, 6), range(6, 11)
+NAMELESS = 'sku-10,"Cuvée" 10,75cl,2019,20,USD'  # we cannot even read its ID
 
 
 def outline(ids, *, days_ago=0):
@@ -71,6 +76,11 @@ def sold_out():
     return [n for n in ALL if f"wn_{n}" in wine_ids]
 
 
+def pass_time(hours):
+    with mock.patch("pricing.catalogues.missing_rows.timezone", now=lambda: at(hours)):
+        run_job("missing-wines")
+
+
 def questions():
     return [condition.summary for condition in find_open_questions(NOW)]
 
@@ -98,62 +108,94 @@ def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_a_row_that_sells_out_under_a_new_id_is_sold_out_at_once(send):
+@pytest.mark.parametrize(("hours", "ended"), [(7 * 24 - 1, []), (7 * 24 + 1, [10])])
+def test_a_missing_row_is_sold_out_by_time_alone(send, hours, ended):
     send(0, ALL)
-    send(1, NINE, row(10, "sold out", id="new-10"))
+    send(1, NINE)
+    pass_time(24 + hours)
+    assert (gone(), sold_out()) == ([10], ended)
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(
+    "stand_in",
+    [row(10, "sold out", id="new"), row(10, "#REF!", id="new"), NAMELESS],
+    ids=["sold out under a new ID", "unreadable under a new ID", "may be any product"],
+)
+def test_a_row_that_may_be_the_missing_one_makes_no_exception(send, stand_in):
+    send(0, ALL)
+    send(1, NINE, stand_in)
+    assert (gone(), sold_out()) == ([10], [])
+    send(9, NINE, stand_in)
     assert sold_out() == [10]
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-@pytest.mark.parametrize(("before", "today"), [("sold out", "sold out"), (30, "#REF!")])
-def test_a_lot_that_sold_out_earlier_or_is_unreadable_does_not_sell_a_missing_row_out(send, before, today):
-    send(0, ALL, row(10, before, id="other-10"))
-    send(1, NINE, row(10, today, id="other-10"))
-    assert (gone(), sold_out()) == ([10], [])
-
-
-@pytest.mark.slow
-@pytest.mark.django_db(transaction=True)
-def test_a_row_that_may_only_have_a_new_id_is_not_sold_out(send):
-    send(0, ALL, smallest_share=1)
-    may_be_the_same = [
-        row(2, 240, id="dearer"),
-        row(3, "#REF!", id="no-price"),
-        row(4, id="no-vintage", vintage="#REF!"),
-        row(5, id="no-size", title="Cuvée 5 MAG", size=""),
-    ]
-    others = [
-        row(6, id="next-vintage", vintage="2020"),
-        row(7, 40, id="magnum", size="150cl"),
-        row(8, id="longer-name", title="Cuvée 8 Blanc de Noirs"),
-    ]
-    for day in (1, 9):
-        send(day, [1, 9, 10], *may_be_the_same, *others, short_files="whole")
-    assert (gone(), sold_out()) == ([2, 3, 4, 5, 6, 7, 8], [6, 7, 8])
-    send(10, [1, 9, 10])
-    assert sold_out() == [2, 3, 4, 5, 6, 7, 8]
-
-
-@pytest.mark.slow
-@pytest.mark.django_db(transaction=True)
-def test_a_list_with_a_row_that_may_be_any_product_sells_nothing_out(send):
-    send(0, ALL)
-    for day in (1, 9):
-        file = send(day, NINE, 'sku-10,"Cuvée" 10,75cl,2019,20,USD')
-    assert (file.nameless, gone(), sold_out()) == (1, [10], [])
-
-
-@pytest.mark.slow
-@pytest.mark.django_db(transaction=True)
-@pytest.mark.parametrize(("last_sheet", "ended"), [([row(10)], []), ([HEAD], [10])], ids=["unreadable", "emptied"])
-def test_a_sheet_that_we_can_no_longer_read_is_not_sold_out(merchant, last_sheet, ended):
+def test_a_followed_list_with_a_row_that_may_be_any_product_makes_no_exception(merchant):
     shelf(10)
-    for day, lines in ((0, [HEAD, row(10)]), (1, last_sheet), (9, last_sheet)):
-        sheets = ([HEAD, *map(row, NINE)], lines, ["Thank you for your order"])
-        data = workbook(*([line.split(",") for line in sheet] for sheet in sheets))
-        taken(merchant, data, hours=24 * day)
-    assert (gone(), sold_out()) == ([10], ended)
+    source = PriceSource.objects.create(address="shop.example", kind="feed", merchant=merchant, followed_at=NOW)
+
+    def read_list(day, *rows):
+        file = received(merchant, csv(*map(row, NINE), *rows), hours=24 * day)
+        file.settings = row_source.snapshot_settings(CatalogueSettings.objects.get()) | {"source": source.pk}
+        file.save()
+        go_on(file, hours=24 * day)
+        return gone(), sold_out()
+
+    assert read_list(0, row(10)) == ([], [])
+    assert read_list(1, NAMELESS) == read_list(7, NAMELESS) == ([10], [])
+    assert read_list(9, NAMELESS) == ([10], [10])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_a_row_that_was_unreadable_before_it_left_is_sold_out_too(send):
+    send(0, ALL)
+    send(1, NINE, row(10, "#REF!"))
+    send(2, NINE)
+    pass_time(24 * 10)
+    assert sold_out() == [10]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_the_week_of_a_wine_with_two_rows_begins_when_the_last_leaves(send):
+    send(0, ALL, row(10, 25, id="other"))
+    send(1, NINE, row(10, 25, id="other"))
+    send(5, NINE)
+    pass_time(24 * 9)
+    assert (gone(), sold_out()) == ([10], [])
+    pass_time(24 * 13)
+    assert sold_out() == [10]
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("how", [{"absent": "keep"}, {"short_files": "parts"}], ids=["kept", "a part"])
+def test_time_ends_no_offer_that_an_operator_has_chosen_to_keep(send, merchant, how):
+    send(0, NINE, row(10, "sold out"), **how)
+    send_price(merchant, 10, day=1)
+    send(2, FOUR)
+    pass_time(24 * 40)
+    assert gone() == []
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_time_leaves_a_row_that_an_unfinished_import_has_brought_back(send, merchant):
+    send(0, ALL)
+    send(1, NINE)
+    file = received(merchant, csv(*map(row, ALL)), hours=24 * 7)
+    while file.cursor < len(ALL):
+        importer.run(file_id=file.pk, now=at(24 * 7), seconds=0)
+        file.refresh_from_db()
+    pass_time(24 * 9)
+    assert gone() == []
+    go_on(file, hours=24 * 9)
+    send(10, NINE)
+    assert gone() == [10]
 
 
 @pytest.mark.slow
@@ -189,10 +231,10 @@ def test_rows_lapse_unless_they_come_in_parts_and_we_ask_if_we_cannot_tell(send,
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("first_policy", ["lapse", "keep"], ids=["lapsed", "kept as before an upgrade"])
-def test_a_part_that_comes_again_does_not_sell_out_the_other_part(send, client, merchant, first_policy):
+def test_a_part_that_comes_again_within_the_week_does_not_sell_out_the_other_part(send, client, merchant, first_policy):
     send(0, WHITES, absent=first_policy)
     send(1, REDS)
-    for day in (2, 12):
+    for day in (2, 6):
         send(day, REDS, absent="lapse")
     assert (gone(), sold_out(), len(questions())) == (list(WHITES), [], 1)
     answer(client, merchant, "parts")
@@ -202,14 +244,13 @@ def test_a_part_that_comes_again_does_not_sell_out_the_other_part(send, client, 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_a_large_part_that_passes_for_the_whole_list_does_not_sell_out_a_small_one(send):
-    send(0, [9, 10])
-    for day in (1, 2):
-        send(day, range(1, 9))
-    send(3, [], row(11))  # a file of changes says nothing of the list before it
-    for day in (4, 12):
-        send(day, SEVEN)
-    assert (gone(), sold_out()) == ([8, 9, 10], [8])
+def test_a_part_that_nobody_has_answered_for_is_sold_out_after_a_week_and_returns_with_its_rows(send):
+    send(0, WHITES)
+    send(1, REDS)
+    pass_time(24 * 9)
+    assert (sold_out(), questions()) == (list(WHITES), [])
+    send(10, WHITES)
+    assert (gone(), len(questions())) == (list(REDS), 1)
 
 
 @pytest.mark.slow
@@ -259,11 +300,35 @@ def test_a_file_of_changes_ends_nothing(send):
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_a_file_that_is_cut_off_within_its_last_cell_ends_nothing(send, merchant):
+@pytest.mark.parametrize(("cut", "lapsed"), [(1, [10]), (2, [9, 10])], ids=["line break", "within the last cell"])
+def test_a_list_without_its_last_line_break_ends_the_offers_that_it_lacks(send, merchant, cut, lapsed):
     send(0, ALL)
-    file = taken(merchant, csv(*map(row, NINE))[:-2], hours=24)
-    assert (file.status, gone(), questions()) == ("done", [], [])
-    assert "may be cut off" in report.notes(file)[0]
+    file = taken(merchant, csv(*map(row, NINE))[:-cut], hours=24)
+    assert (file.status, gone(), sold_out()) == ("done", lapsed, [])
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("has_job_run", [False, True])
+@pytest.mark.parametrize(
+    ("days_away", "kind", "emails"), [(6, "back", 0), (8, "back", 1), (8, "any", 0), (31, "any", 1)]
+)
+def test_a_return_is_news_after_a_week_without_another_list(merchant, has_job_run, days_away, kind, emails):
+    shelf(10)
+    today = (timezone.now() - NOW) / timedelta(hours=1)
+
+    def send_list(numbers, *, days_ago):
+        taken(merchant, csv(*map(row, numbers)), hours=today - 24 * days_ago, send=True)
+        run_pending()
+
+    send_list(ALL, days_ago=60)
+    cast.alert(None, kind=kind, wine=Wine.objects.get(pk="wn_10"), created_at=at(today - 24 * 59))
+    send_list(NINE, days_ago=days_away)
+    if has_job_run:
+        run_job("missing-wines")
+        run_pending()
+    send_list(ALL, days_ago=0)
+    assert ["Cuvée 10 2019" in email.subject for email in mail.outbox] == [True] * emails
 
 
 @pytest.mark.slow
