@@ -185,7 +185,7 @@ def test_a_dry_run_shows_the_offers_of_a_refused_list(shop, tmp_path):
     (path := tmp_path / "list.csv").write_bytes(CASES)
     with pytest.raises(CommandError):
         call_command("import_catalogue", shop.pk, str(path), "--dry-run", stdout=(out := StringIO()))
-    assert f"(OWC 6) · 2019 · not stated · No offer. {labels.BOTTLE_OR_WHOLE_CASE}" in out.getvalue()
+    assert f"(OWC 6) · 2019 · – · No offer. {labels.BOTTLE_OR_WHOLE_CASE}" in out.getvalue()
     assert "Line 3: Marten Rioja · 2018 · 1.5\xa0l · $30.00." in out.getvalue()
     assert "“Special Offer”" in out.getvalue()
 
