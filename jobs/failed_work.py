@@ -15,8 +15,6 @@ from jobs.messages import NewMessage, dumps
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.queue.progress import MESSAGE
-from jobs.tasks.api import Task
-from jobs.tasks.messages import message_type, subscription_name
 
 # One statement, so that it cannot miss a message that a redrive moves from the second place to the first.
 # The key of a delivery can end in a salt, as in `key#3`.
@@ -43,12 +41,6 @@ class Work:
     @classmethod
     def of_command(cls, command: NewMessage) -> Work:
         return cls([command.type], command.key, command.body)
-
-    @classmethod
-    def of_task(cls, task: Task[..., Any], *args: Any) -> Work:
-        """Returns the calls of a task with these arguments, or all its calls. The task must not be `@atomic`."""
-        subscription = subscription_name(task.backend, task.queue_name, is_atomic=False)
-        return cls([message_type(subscription)], body={"task": task.module_path, "args": list(args)})
 
 
 @dataclass(frozen=True)

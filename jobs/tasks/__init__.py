@@ -14,6 +14,7 @@ attempts        calls a task and sends its signals, for both; bookkeeping notes 
 event_loop      runs async tasks; attempt_threads runs their threads, and closes the connections of those
 messages        turns a call of a task into a message, and back
 results         builds the API's results from the rows of store.py
+work            names the calls of a task for a page that waits for them
 api             finds the API: django.tasks, or its backport for Django 5.2
 backport        raises the errors and sends the signals of that backport on Django 6 too
 """

@@ -19,9 +19,10 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from jobs.failed_work import FailedWork, Work, find_failure
+from jobs.failed_work import FailedWork, find_failure
 from jobs.tasks import task_options
 from jobs.tasks.api import task
+from jobs.tasks.work import work_of_task
 from pricing import labels as pricing_labels
 from pricing.catalogues import example_offers, files, row_source
 from pricing.catalogues.column_choices import CHOICE_FIELDS
@@ -150,7 +151,7 @@ def find_reading_failure(draft: CatalogueFile) -> FailedWork | None:
     if load_result(draft):
         return None
     unread = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk).exclude(preview__has_key="result")
-    return find_failure(Work.of_task(read_draft, draft.pk), waiting=unread)
+    return find_failure(work_of_task(read_draft, draft.pk), waiting=unread)
 
 
 @task

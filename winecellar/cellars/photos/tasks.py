@@ -8,9 +8,10 @@ from __future__ import annotations
 from datetime import timedelta
 from typing import Any
 
-from jobs.failed_work import Work, find_failure, list_queued
+from jobs.failed_work import find_failure, list_queued
 from jobs.tasks import task_options
 from jobs.tasks.api import task
+from jobs.tasks.work import work_of_task
 from security.capped_process import WAIT_FACTOR
 from winecellar.cellars.models import LabelPhoto
 from winecellar.cellars.photos import labels, reader
@@ -40,12 +41,12 @@ def read_label(photo_id: int) -> None:
 
 def list_queued_photos() -> list[int]:
     """Returns the IDs of the photos that a worker is reading or will read."""
-    return [call["args"][0] for call in list_queued(Work.of_task(read_label))]
+    return [call["args"][0] for call in list_queued(work_of_task(read_label))]
 
 
 def has_reading_failed(photo: LabelPhoto) -> bool:
     waiting = LabelPhoto.objects.filter(pk=photo.pk, state=LabelPhoto.State.WAITING)
-    return find_failure(Work.of_task(read_label, photo.pk), waiting=waiting) is not None
+    return find_failure(work_of_task(read_label, photo.pk), waiting=waiting) is not None
 
 
 def _read(file: bytes) -> PhotoReading:
