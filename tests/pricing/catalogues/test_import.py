@@ -316,5 +316,5 @@ def test_a_missing_last_line_break_is_accepted_if_the_merchants_files_have_none(
         assert counts(taken(merchant, whole.rstrip(), hours=24 * night)).get("unread") is None
     assert counts(taken(merchant, whole, hours=48)) == {"unchanged": 3}
     cut = taken(merchant, whole[:-2], hours=72, absent="withdraw", smallest_share=1)
-    assert counts(cut) == {"unchanged": 2, "unread": 1}
-    assert prices() == {"wn_1": "21.00", "wn_2": "22.00", "wn_3": "23.00"}
+    assert counts(cut) == {"unchanged": 2, "unread": 1, "absent": 1}
+    assert (prices(), cut.lapsed) == ({"wn_1": "21.00", "wn_2": "22.00"}, 1)
