@@ -207,7 +207,7 @@ class WooCommerceShop(ModelShop):
         """PHP's `uniqid` gives the field for the quantity the time of each request. A cache keeps an earlier one."""
 
         def write_time() -> None:
-            at = timezone.now() - timedelta(minutes=1 if self._is_list_frozen else 0)
+            at = timezone.now() - timedelta(minutes=14 if self._is_list_frozen else 0)
             field = f'<input id="quantity_{int(at.timestamp()):08x}{at.microsecond:05x}" name="quantity" value="1">'
             answer.body = page.replace(BUTTON, field.encode() + BUTTON) if self.has_quantity_field else page
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterable
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any
 
 from django.utils import timezone
@@ -40,6 +40,7 @@ from pricing.following.shops.sitemap.products import (
 )
 from pricing.following.shops.sitemap.sitemaps import is_followed
 from pricing.following.shops.sitemap.walk import ProductCopyError, Walk
+from pricing.following.shops.woocommerce.page_times import find_written_at
 from pricing.models import PriceSource, SitemapPage
 
 MAX_FAILED_PAGES = 3  # in a row, before we test whether the shop works
@@ -64,6 +65,7 @@ class Visits:
         self._walk = Walk(source) if source.follows_links else None
         self._last_error = ""
         self.visited = self.requests = self.answered = self.missing = self.products = 0
+        self.written_at: datetime | None = None  # of the last page, if it says so
         self.delivers_to: set[str] = set()
         self.first_readable: set[str] = set()  # IDs of listings that were on sale before we could read their prices
 
@@ -77,9 +79,11 @@ class Visits:
 
     def read_named(self, key: str) -> list[PageListing]:
         """Reads a page that a webhook has named, and returns its listings. Raises FetchError or HostBusyError."""
+        self.written_at = None
         page = self._pages.filter(url_hash=key).first()
         if page is None:
             return []
+        page.etag = ""  # a cache's “not modified” would not show how old its copy is
         if error := self._visit(page, adds_time=True):
             is_given_up = page.failures >= MAX_FAILURES or isinstance(error, DisallowedError)
             if isinstance(error, FetchError) and not (error.is_missing or is_given_up):
@@ -144,6 +148,7 @@ class Visits:
             raise UnreadablePageError(labels.NO_PRODUCT)
         if download.body is None:
             return {}
+        self.written_at = find_written_at(download.body)
         try:
             listings = self._read_listings(page, download, downloader)
         except UnreadablePageError as error:

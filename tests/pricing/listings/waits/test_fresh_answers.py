@@ -1,6 +1,7 @@
 """A webhook makes us ask for its product or page, and only a fresh answer gives it an offer."""
 
 from decimal import Decimal
+from unittest import mock
 
 import pytest
 from django.core import mail
@@ -165,6 +166,38 @@ def test_a_cached_page_does_not_confirm_the_price_before_a_rise(site, has_quanti
             assert (BOTTLE in shop.offers(), mail.outbox) == (False, [])
     shop.pass_minutes(5)
     assert (shop.offers(), mail.outbox, count_lists(site)) == (shop.best_prices(), [], 2)
+
+
+def test_a_page_from_before_its_webhook_is_no_answer_in_a_shop_that_we_read_page_by_page(site):
+    shop = followed(site, "pages")
+    with shop.cached_list():
+        reprice(shop, shop.products[0], 80)
+        shop.settle()
+        cast.alert("90", wine=Wine.objects.get(name__endswith=" 1"))
+        for minutes in (0, 5):
+            shop.pass_minutes(minutes)
+            assert (BOTTLE in shop.offers(), ShopWine(3) in shop.offers(), mail.outbox) == (False, True, [])
+    shop.pass_minutes(10)
+    assert (shop.offers(), mail.outbox) == (shop.best_prices(), [])
+
+
+def test_a_shop_with_a_slow_clock_gets_its_offer_back_when_no_cache_can_be_the_cause(site):
+    shop = followed(site, "pages")
+    with mock.patch("pricing.following.shops.sitemap.visits.find_written_at", return_value=cast.NOW):
+        reprice(shop, shop.products[0], 80)
+        shop.settle()
+        assert BOTTLE not in shop.offers()
+        shop.pass_minutes(15)
+    assert shop.offers() == shop.best_prices()
+
+
+def test_a_waiting_page_is_asked_again_at_once_if_its_turn_shows_another_price(site):
+    shop = followed(site, "pages")
+    shop.report_product(shop.products[0])
+    shop.settle()
+    shop.products[0].variants[0].regular += 5
+    shop.check()
+    assert shop.offers() == shop.best_prices()
 
 
 def test_a_cached_page_does_not_confirm_the_first_of_two_changes(site):
