@@ -16,7 +16,9 @@ from enum import StrEnum
 from typing import Any
 
 from pricing.constants import PRICE_CURRENCY, TAX_UNKNOWN
+from pricing.sale_states import EndReason, SaleState
 from pricing.terms import PLAIN
+from pricing.times import INSTANT
 
 # The fields that describe a price. Observations, offers and held prices have them.
 PRICE_FIELDS = ("price_usd", "native_price", "native_currency", "case_price", "tax")
@@ -40,6 +42,8 @@ class PriceObservation:
 
     `terms` is the key of the offer's Terms. The price is always that of one bottle; for a case, `case_price` is what
     the merchant asks for all of it, in the same currency.
+
+    A price that is derived from listings has their time as `listed_at`. One that `is_late` is known to be outdated.
     """
 
     wine_id: str
@@ -54,6 +58,8 @@ class PriceObservation:
     details: Mapping[str, Any] = field(default_factory=dict, hash=False)
     terms: str = PLAIN
     case_price: Decimal | None = None
+    listed_at: datetime | None = None
+    is_late: bool = False
 
     @classmethod
     def of(
@@ -100,11 +106,7 @@ class PriceObservation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OfferState:
-    """A merchant's offer of a wine. One with a `withdrawn_at` has ended; its price is the last one.
-
-    It has either sold out, or lapsed because we could no longer confirm it. `lapsed_at` is when it last lapsed, and
-    stays after its return.
-    """
+    """A merchant's offer of a wine, with the columns of the model AnyOffer. One that has ended keeps its last price."""
 
     price_usd: Decimal
     occurred_at: datetime
@@ -116,16 +118,24 @@ class OfferState:
     case_price: Decimal | None = None
     withdrawn_at: datetime | None = None
     lapsed_at: datetime | None = None
+    state: str = SaleState.ON_SALE
+    reason: str = ""
+    listed_at: datetime | None = None
     tax: str = TAX_UNKNOWN
     details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
     @property
-    def is_lapsed(self) -> bool:
-        return self.withdrawn_at is not None and self.withdrawn_at == self.lapsed_at
+    def is_unconfirmed(self) -> bool:
+        return self.state == SaleState.UNCONFIRMED
 
     @property
     def is_sold_out(self) -> bool:
-        return self.withdrawn_at is not None and not self.is_lapsed
+        return self.state == SaleState.OUT_OF_STOCK
+
+    @property
+    def asked_price(self) -> tuple[str, Decimal]:
+        """Returns the currency and the amount that a listing with this price has: for a case, that of all bottles."""
+        return self.native_currency or PRICE_CURRENCY, self.case_price or self.native_price or self.price_usd
 
     @property
     def quoted_price(self) -> tuple[str, Decimal | None]:
@@ -153,13 +163,13 @@ def decide(observation: PriceObservation, offer: OfferState | None, *, hold_fact
         return _decide_withdrawal(observation, offer)
     if offer and _repeats_price(observation, offer):
         if offer.withdrawn_at is not None and observation.occurred_at > offer.seen_at:
-            return PriceVerdict.RETURNED
+            return PriceVerdict.STALE if observation.is_late else PriceVerdict.RETURNED
         return PriceVerdict.UNCHANGED
     if offer and hold_factor is not None and _is_jump(observation, offer, factor=hold_factor):
         return PriceVerdict.HELD
     if observation.price_usd is None:
         return PriceVerdict.NO_RATE
-    if offer and observation.occurred_at <= offer.seen_at:
+    if observation.is_late or (offer and observation.occurred_at <= offer.seen_at):
         return PriceVerdict.STALE
     return PriceVerdict.APPLIED
 
@@ -201,9 +211,15 @@ def apply_price(
     price: dict[str, Any] = {name: getattr(observation, name) for name in PRICE_FIELDS}
     details = {**(offer.details if offer else {}), **observation.details}
     at = observation.occurred_at
-    lapsed_at = offer.lapsed_at if offer else None
     return OfferState(
-        occurred_at=at, seen_at=at, event_id=event_id, updated_at=now, lapsed_at=lapsed_at, details=details, **price
+        occurred_at=at,
+        seen_at=at,
+        event_id=event_id,
+        updated_at=now,
+        lapsed_at=offer.lapsed_at if offer else None,
+        listed_at=observation.listed_at,
+        details=details,
+        **price,
     )
 
 
@@ -215,6 +231,8 @@ def return_offer(offer: OfferState, observation: PriceObservation, *, event_id: 
         event_id=event_id,
         updated_at=now,
         withdrawn_at=None,
+        state=SaleState.ON_SALE,
+        reason="",
     )
 
 
@@ -228,26 +246,38 @@ def confirm_offer(offer: OfferState, observation: PriceObservation) -> OfferStat
     return replace(
         offer,
         seen_at=observation.occurred_at,
+        listed_at=observation.listed_at,
         case_price=observation.case_price,
         tax=observation.tax or offer.tax,
         details={**offer.details, **observation.details},
     )
 
 
-def withdraw_offer(offer: OfferState, *, at: datetime, now: datetime) -> OfferState:
-    """Returns the offer as sold out since `at`; unchanged if the merchant has confirmed it later than that.
+def time_of_end(offer: OfferState, at: datetime | None, *, is_listed: bool) -> datetime:
+    """Returns when an offer ends. Without a time, that is just after its last confirmation.
 
-    Repeating a withdrawal moves `seen_at`, so that a price from between the two is stale.
+    The same holds for an offer of listings that another one of them has confirmed after `at`: that cannot keep it.
+    """
+    if at is None or (is_listed and offer.listed_at is not None and at < offer.seen_at):
+        return offer.seen_at + INSTANT
+    return at
+
+
+def end_offer(offer: OfferState, reason: EndReason, *, at: datetime, now: datetime) -> OfferState:
+    """Returns the offer as ended since `at`; unchanged if the merchant has confirmed it later than that.
+
+    What is out of stock does not become unconfirmed. Saying it again moves `seen_at`, so that a price from between the
+    two is stale.
     """
     if at < offer.seen_at:
         return offer
+    if reason.state is SaleState.UNCONFIRMED:
+        if offer.state == SaleState.ON_SALE:
+            offer = replace(offer, state=reason.state, seen_at=at, updated_at=now, withdrawn_at=at, lapsed_at=at)
+        return offer if offer.is_sold_out else replace(offer, reason=reason)
+
     if offer.is_sold_out:
-        return replace(offer, seen_at=at)
-    return replace(offer, seen_at=at, updated_at=now, withdrawn_at=at)
-
-
-def lapse_offer(offer: OfferState, *, at: datetime, now: datetime) -> OfferState:
-    """Returns the offer as lapsed since `at`; unchanged if it has ended, or was confirmed later than that."""
-    if offer.withdrawn_at or at < offer.seen_at:
-        return offer
-    return replace(offer, seen_at=at, updated_at=now, withdrawn_at=at, lapsed_at=at)
+        return replace(offer, reason=reason, seen_at=at)
+    if at == offer.lapsed_at:  # the history tells two changes apart by their times
+        at += INSTANT
+    return replace(offer, state=reason.state, reason=reason, seen_at=at, updated_at=now, withdrawn_at=at)

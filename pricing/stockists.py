@@ -54,14 +54,14 @@ SENT_FILES = "pricing_cataloguefile WHERE merchant_id = merchant.id AND (setting
 STOCKISTS = f"""
 SELECT stockist.*, merchant.name, merchant.delivers_to, sent.at AS sent_at, heard.at AS heard_at,
        source.failures, source.is_only_short, source.unchecked_at, merchant.silence_warned_at,
-       (SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND NOT late AND received_at > heard.at)
-           AS refused_at
+       (SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND coverage <> 'late'
+           AND received_at > heard.at) AS refused_at
 FROM ({{stockists}}) stockist JOIN pricing_merchant merchant ON merchant.id = stockist.merchant_id
 LEFT JOIN LATERAL (
     SELECT failures, least(stopped_at, paused_at) AS unchecked_at, short.received_at >= checked_at AS is_only_short,
            greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at
     FROM pricing_pricesource source
-    LEFT JOIN pricing_cataloguefile short ON short.id = file_id AND short.shrunken AND short.status = 'done'
+    LEFT JOIN pricing_cataloguefile short ON short.id = file_id AND short.coverage = 'unsure' AND short.status = 'done'
     WHERE followed_at IS NOT NULL
       AND (source.id = page_id OR page_id IS NULL AND source.merchant_id = merchant.id AND kind <> 'page')
     LIMIT 1

@@ -8,7 +8,7 @@ from alerts import hooks as alert_hooks
 from alerts.hooks import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
-from pricing.catalogues import open_questions
+from pricing.catalogues.answers import open_questions
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
 from pricing.freshness import missing_prices

@@ -16,8 +16,8 @@ from alerts.deliver.digest import generate
 from alerts.hooks import list_alert_currencies
 from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
-from pricing.catalogues import missing_rows
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
+from pricing.catalogues.missing import missing_rows
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import rates
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs

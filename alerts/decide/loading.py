@@ -20,6 +20,7 @@ from pricing.history.past_prices import USUAL_PERIOD
 from pricing.history.recent_prices import load_histories
 from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import IS_PAST_ITS_END, SHOP_OFFERS
+from pricing.sale_states import SaleState
 from pricing.shopper import CONDITIONS, OfferConditions
 
 # The last columns are those of StoredOffer.
@@ -27,7 +28,7 @@ OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)},
        coalesce(native_price, price_usd), coalesce(nullif(native_currency, ''), '{PRICE_CURRENCY}'),
        occurred_at, offer.updated_at, event_id, coalesce(withdrawn_at, expired.at),
-       coalesce(withdrawn_at = lapsed_at, withdrawn_at IS NULL AND expired.at IS NOT NULL)
+       state = '{SaleState.UNCONFIRMED}' OR state = '{SaleState.ON_SALE}' AND expired.at IS NOT NULL
 FROM {SHOP_OFFERS} offer LEFT JOIN LATERAL (SELECT %(now)s::timestamptz AS at WHERE {IS_PAST_ITS_END}) expired ON true
 WHERE wine_id = ANY(%(wines)s)
 """  # noqa: S608  (constants)

@@ -13,9 +13,10 @@ from django.utils import timezone
 
 from jobs.admin.base import redirect_to_record
 from pricing import labels
-from pricing.catalogues import column_choices, sheet_summaries
-from pricing.catalogues.row_source import FileRefusedError, load_settings
-from pricing.catalogues.sheet_form import SheetForm, select_sheets
+from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers.sheet_form import SheetForm, select_sheets
+from pricing.catalogues.reports import sheet_summaries
+from pricing.catalogues.rows.row_source import FileRefusedError, load_settings
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
 
@@ -94,7 +95,7 @@ def _leaves_rows_waiting(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) 
 def _save(
     model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile, sheet_forms: Sequence[SheetForm]
 ) -> HttpResponse:
-    source = PriceSource.objects.filter(pk=(file.settings or {}).get("source", 0)).first()
+    source = PriceSource.objects.filter(pk=file.read_with.source or 0).first()
     leaves_rows_waiting = _leaves_rows_waiting(file, sheet_forms)
     seen_hash = request.POST.get("seen_hash", "")
     try:

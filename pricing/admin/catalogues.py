@@ -21,7 +21,11 @@ from jobs.admin.base import ReadOnlyAdmin, redirect_to_record
 from pricing import labels
 from pricing.admin.catalogue_columns import choose_columns
 from pricing.admin.editing import EditingAdmin
-from pricing.catalogues import files, importer, missing_rows, report, row_source, sheet_summaries
+from pricing.catalogues import files
+from pricing.catalogues.importing import importer
+from pricing.catalogues.missing import parts
+from pricing.catalogues.reports import report, sheet_summaries
+from pricing.catalogues.rows import row_source
 from pricing.feeds.raw_requests import mask_secrets
 from pricing.following.sources.selectors import describe_missing_worker
 from pricing.models import CatalogueFile, CatalogueSettings
@@ -205,4 +209,4 @@ class CatalogueSettingsAdmin(EditingAdmin):
 
     def save_model(self, request: HttpRequest, obj: CatalogueSettings, form: Any, change: bool) -> None:
         super().save_model(request, obj, form, change)
-        transaction.on_commit(lambda: missing_rows.restore(obj.merchant, now=timezone.now()))  # it commits in chunks
+        transaction.on_commit(lambda: parts.restore(obj.merchant, now=timezone.now()))  # it commits in chunks

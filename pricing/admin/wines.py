@@ -24,7 +24,6 @@ from jobs.dead_letters.store import write_audit
 from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.admin.editing import EditingAdmin
-from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
 from pricing.freshness import lapses
 from pricing.listings.identifying import wines
@@ -34,6 +33,7 @@ from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError
 from pricing.price_rules import PriceVerdict
 from pricing.vintages import members_of
+from pricing.wine_tables import wine_tables
 
 COUNTRY_GROUPS = {"EU": "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK", "UK": "GB"}
 

@@ -1,12 +1,12 @@
-"""Imports merchants' price lists. Begin with `step` in `importer.py`.
+"""Imports merchants' price lists. Begin with `step` in `importing/importer.py`. Each part imports only those below it.
 
-1. `files.py` stores a file, and `handler.py` imports it in turns, under a lease (`leases.py`).
-2. `row_source.py` reads its rows with `readers/`, and `staging.py` copies them into a table.
-3. `diff.py` finds the rows that differ from the merchant's last file.
-4. `row_recorder.py` turns these into prices with `row_interpreter.py`, and records them.
-5. `missing_rows.py` ends the offers of rows that the file lacks, unless it is a part (`completeness.py`).
-6. `report.py` says what became of the rows, and `changes.py` names the wines that have changed.
-
-`sheet_form.py`, `column_choices.py` and `corrected_columns.py` mend a misread file. `wine_tables.py` adds wines without
-prices.
+handler.py   imports a file in turns, in a worker
+importing/   the steps of an import: stages the rows, finds those that differ, and records them
+answers/     what operators answer about a file, and what a corrected answer takes back
+missing/     ends the listings whose rows a file lacks
+reports/     says what became of the rows, and names the wines that have changed
+leases.py    lets one worker at a time import a merchant's files
+rows/        reads a stored file's rows with the merchant's settings, stages them, and turns them into prices
+files.py     stores a file
+readers/     knows the formats
 """

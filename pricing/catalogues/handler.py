@@ -17,7 +17,7 @@ from django.utils import timezone
 from jobs.messages import Message
 from jobs.outbox import publish
 from pricing.catalogues import files, leases
-from pricing.catalogues.importer import run
+from pricing.catalogues.importing.importer import run
 from pricing.models import CatalogueFile
 
 

@@ -21,8 +21,11 @@ from django.db.models.functions import Now
 
 from jobs.errors import LeaseLostError
 from pricing import labels
-from pricing.catalogues import files, staging
-from pricing.catalogues.problems import Problems
+from pricing.catalogues import files
+from pricing.catalogues.rows import staging
+from pricing.catalogues.rows.problems import Problems
+from pricing.file_coverage import Coverage
+from pricing.import_settings import Origin
 from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
 
 log = structlog.get_logger(__name__)
@@ -130,9 +133,8 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     """Saves the result of an import, also with the followed shop that the file came from. Call it in a transaction."""
     file.status, file.finished_at = status, now
     file.save(update_fields=["status", "error", "finished_at"])
-    source_id = (file.settings or {}).get("source")
-    if source_id is not None and not file.is_partial:  # the check of such a shop is still going on, or has failed
-        source = PriceSource.objects.filter(pk=source_id)
+    if file.read_with.origin is Origin.DOWNLOAD:  # the check of an interrupted one is still going on, or has failed
+        source = PriceSource.objects.filter(pk=file.read_with.source)
         if status == Status.DONE:  # the shop answers again
             source.exclude(unanswered_since=None).update(unanswered_since=None)
         if failure := _describe_failure(file):
@@ -144,8 +146,8 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
 
 def _describe_failure(file: CatalogueFile) -> str:
     """Returns why a finished file makes a failed check, or "" if it does not."""
-    if file.status == Status.REFUSED or file.broken:
+    if file.error:
         return file.error
     if file.rejected == file.rows:
         return labels.LIST_UNREADABLE.format(reason=Problems(file.problems).as_list()[0]["reason"])
-    return labels.LIST_SHRUNKEN if file.shrunken else ""
+    return labels.LIST_SHRUNKEN if file.coverage == Coverage.UNSURE else ""

@@ -12,7 +12,9 @@ from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from pricing.catalogues import files, staging
+from pricing.catalogues import files
+from pricing.catalogues.rows import staging
+from pricing.file_coverage import Coverage
 from pricing.listings import scheduled_jobs as listings_jobs
 from pricing.models import CatalogueFile, CataloguePiece
 
@@ -43,7 +45,7 @@ def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
 
 def _last_lists() -> QuerySet[Any]:
     """Returns the ID of each merchant's last imported list, which a changed answer has to import again."""
-    imported = files.select_sent().filter(status=Status.DONE, late=False)
+    imported = files.select_sent().filter(status=Status.DONE).exclude(coverage=Coverage.LATE)
     return imported.order_by().values("merchant").annotate(last=Max("pk")).values("last")
 
 

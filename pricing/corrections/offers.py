@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from datetime import datetime
 from decimal import Decimal
 from typing import Any, NamedTuple, TypedDict
 
@@ -32,8 +32,9 @@ from pricing.models.offer_details import UNKNOWN_DETAILS
 from pricing.names.listed import observe
 from pricing.offers.services import record_observations
 from pricing.price_rules import PRICE_FIELDS, PriceObservation
+from pricing.sale_states import EndReason, SaleState
+from pricing.times import INSTANT
 
-INSTANT = timedelta(microseconds=1)
 # What a correction's record keeps of an offer.
 OFFER_FIELDS = [field for field in AnyOffer._meta.concrete_fields if not field.primary_key]
 
@@ -220,6 +221,9 @@ class ShopMove:
     def _find_former_offer(self, side: ShopSide) -> AnyOffer | None:
         """Returns the offer that the wine had before the correction that is undone."""
         saved = self.earlier["offers"].get(side.wine_id) if self.earlier else None
+        if saved and saved.get("withdrawn_at") and "state" not in saved:  # recorded before offers had a state
+            reason = EndReason.NOT_CONFIRMED if saved["withdrawn_at"] == saved.get("lapsed_at") else EndReason.ENDED
+            saved = {**saved, "state": reason.state, "reason": reason}
         return _make_offer(self.terms, saved) if saved else None
 
     def _save(
@@ -233,9 +237,8 @@ class ShopMove:
 
         # An offer that sold out in March ends in May, if the history has a price from May.
         if offer.withdrawn_at:
-            is_lapsed = offer.withdrawn_at == offer.lapsed_at
             offer.withdrawn_at = max(offer.withdrawn_at, last_event_at)
-            offer.lapsed_at = offer.withdrawn_at if is_lapsed else offer.lapsed_at
+            offer.lapsed_at = offer.withdrawn_at if offer.state == SaleState.UNCONFIRMED else offer.lapsed_at
             offer.seen_at = max(offer.seen_at, last_event_at)
             offer.save(force_insert=True)
             return []
@@ -249,7 +252,7 @@ class ShopMove:
 
         # It was the other listing that sold out. Only a withdrawn offer is published as back in stock.
         if _ends_out_of_stock(history):
-            self._stored_offers(wine_id).update(withdrawn_at=after_history, seen_at=after_history)
+            self._stored_offers(wine_id).update(**_ended_at(after_history))
             published += self._publish(offer, after_history + INSTANT, correction_id, now)
         return published
 
@@ -338,7 +341,11 @@ def _ended_offer(history: Sequence[WinePriceEvent], current: AnyOffer) -> AnyOff
     last = max(prices, key=lambda event: event.at)
     ended_at = max(last.at, current.occurred_at)
     values = {name: getattr(last, name) for name in ("price_usd", "native_price", "native_currency", "event_id")}
-    return _make_offer(current.terms, {**values, "occurred_at": last.at, "seen_at": ended_at, "withdrawn_at": ended_at})
+    return _make_offer(current.terms, {**values, "occurred_at": last.at, **_ended_at(ended_at)})
+
+
+def _ended_at(at: datetime) -> dict[str, Any]:
+    return {"state": SaleState.OUT_OF_STOCK, "reason": EndReason.ENDED, "withdrawn_at": at, "seen_at": at}
 
 
 def _has_later_price(history: Sequence[WinePriceEvent], *, than: AnyOffer) -> bool:

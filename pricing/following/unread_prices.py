@@ -11,7 +11,7 @@ from pricing.constants import PAGE_PREFIX
 from pricing.following.product_pages.variants.listing_details import to_title
 from pricing.following.shops.sitemap.products import PageListing, listing_id, load_listings, page_of_listing
 from pricing.models import AnyOffer, FollowedBottle, Listing, PriceSource, SitemapPage
-from pricing.models.offers import IS_LAPSED
+from pricing.sale_states import SaleState
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ def of_wines(wine_ids: Iterable[str], *, user_id: int) -> list[UnreadWinePrice]:
     bottles = FollowedBottle.objects.filter(source__merchant=OuterRef("merchant"), listing_id=OuterRef("source_id"))
     missing = bottles.filter(missing_since__isnull=False, source__stopped_at=None)
     offers = AnyOffer.objects.filter(wine=OuterRef("wine"), merchant=OuterRef("merchant"), terms=OuterRef("terms"))
-    has_lapsed = Exists(offers.filter(IS_LAPSED))
+    has_lapsed = Exists(offers.filter(state=SaleState.UNCONFIRMED))
     is_pasted = Exists(missing) & has_lapsed & ~Exists(bottles.filter(user=user_id))
     listings = list(
         Listing.objects.filter(Q(source_id__startswith=PAGE_PREFIX, price=None) | is_pasted, wine__in=wine_ids)

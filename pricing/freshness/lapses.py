@@ -1,7 +1,7 @@
 """Ends the offers of shops that we no longer read, and of merchants that have fallen silent: a scheduled job.
 
-Such an offer has lapsed. It stops counting like one that has sold out, but nobody is told that it has sold out, and its
-return is no news. Time in which the site was off counts against no merchant, and against no shop that we try to read.
+Such an offer is unconfirmed. It stops counting, but nobody is told that it has sold out, and its return is no news.
+Time in which the site was off counts against no merchant, and against no shop that we try to read.
 """
 
 from __future__ import annotations
@@ -22,10 +22,11 @@ from jobs.scheduler.job import Run
 from pricing import callbacks
 from pricing.following.sources.checks import sends_price_lists
 from pricing.following.sources.retries import has_failed_too_long
+from pricing.listings import ending, state
+from pricing.listings.settling import lock_wines
 from pricing.models import (
     AnyOffer,
     CatalogueFile,
-    Listing,
     Merchant,
     PastedPage,
     PriceSource,
@@ -33,21 +34,17 @@ from pricing.models import (
     SigningSecret,
 )
 from pricing.offers.services import lapse_offers
+from pricing.sale_states import EndReason, SaleState
 
 log = structlog.get_logger(__name__)
-# `why` in the events
-SHOP_UNREADABLE = "the shop could not be read"
-SHOP_PAUSED = "the shop is paused"
-MERCHANT_SILENT = "the merchant has sent nothing"
-ENDED_BY_OPERATOR = "an operator has ended the merchant’s offers"
 WINES_AT_ONCE = 1_000
 
 
 def end_unconfirmed_offers(run: Run) -> None:
     now = timezone.now()
     ended = 0
-    for merchant, why in _find_unread_shops(now):
-        ended += _lapse(run, merchant, seen_before=now - settings.SOURCE_GRACE_PERIOD, why=why)
+    for merchant, reason in _find_unread_shops(now):
+        ended += _lapse(run, merchant, seen_before=now - settings.SOURCE_GRACE_PERIOD, reason=reason)
         run.progress(ended)
 
     # The warning comes after half of the limit, and the other half counts from the warning.
@@ -56,18 +53,20 @@ def end_unconfirmed_offers(run: Run) -> None:
         if not is_warned(merchant):
             _warn(run, merchant, now)
         elif merchant.silence_warned_at <= half_limit_ago:
-            ended += _lapse(run, merchant, seen_before=merchant.silence_warned_at, why=MERCHANT_SILENT)
+            ended += _lapse(run, merchant, seen_before=merchant.silence_warned_at, reason=EndReason.MERCHANT_SILENT)
             run.progress(ended)
 
 
 def end_all_offers(*, merchant: Merchant, now: datetime) -> int:
     """Lets all offers of a merchant lapse, until it sends their prices again. Returns their number."""
+    reason = EndReason.ENDED_BY_OPERATOR
     with transaction.atomic():
-        priced = Listing.objects.filter(merchant=merchant, price__isnull=False)
-        locked = list(priced.select_for_update().order_by("source_id").values_list("pk", flat=True))
-        Listing.objects.filter(pk__in=locked).update(price=None, price_digest=None)
-        wine_ids = AnyOffer.objects.filter(merchant=merchant, withdrawn_at=None).values_list("wine_id", flat=True)
-        return lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, why=ENDED_BY_OPERATOR, now=now)
+        listings = list(state.locking_rows().filter(merchant=merchant, state=SaleState.ON_SALE))
+        on_sale = AnyOffer.objects.filter(merchant=merchant, state=SaleState.ON_SALE)
+        wine_ids = set(on_sale.values_list("wine_id", flat=True))
+        lock_wines([*wine_ids, *(listing.wine_id for listing in listings)])  # all at once, in their order
+        of_listings = ending.end(merchant, listings, reason, at=None, now=now)
+        return of_listings + lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, reason=reason, now=now)
 
 
 def senders_with_offers() -> QuerySet[Any]:
@@ -79,7 +78,7 @@ def senders_with_offers() -> QuerySet[Any]:
     requests = ShopRhythm.objects.filter(merchant=own).order_by("-last_at").values("last_at")
     imported = CatalogueFile.objects.filter(merchant=own, status=CatalogueFile.Status.DONE)
     lists = imported.order_by("-received_at").values("received_at")
-    offers = AnyOffer.objects.filter(merchant=own, withdrawn_at=None)
+    offers = AnyOffer.objects.filter(merchant=own, state=SaleState.ON_SALE)
     last_offer = offers.values("merchant").annotate(at=Greatest(Max("seen_at"), Max("updated_at"))).values("at")
     arrived_at = Greatest(Subquery(requests[:1]), Subquery(lists[:1]))
     merchants = Merchant.objects.annotate(arrived_at=arrived_at, heard_at=Coalesce(arrived_at, Subquery(last_offer)))
@@ -92,7 +91,7 @@ def is_warned(merchant: Any) -> bool:
     return merchant.silence_warned_at is not None and merchant.silence_warned_at > merchant.heard_at
 
 
-def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, str]]:
+def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, EndReason]]:
     """Yields the shops that are paused or keep failing, with the reason. Leaves out those that send their prices."""
     followed = PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None)
     unread = followed.filter(Q(paused_at__isnull=False) | Q(failures__gt=0))
@@ -103,9 +102,9 @@ def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, str]]:
             continue
         if source.paused_at:
             if not sends_price_lists(source):
-                yield source.merchant, SHOP_PAUSED
+                yield source.merchant, EndReason.SHOP_PAUSED
         elif has_failed_too_long(source, settings.SOURCE_GRACE_PERIOD, now=now):
-            yield source.merchant, SHOP_UNREADABLE
+            yield source.merchant, EndReason.SHOP_UNREADABLE
 
 
 def _warn(run: Run, merchant: Any, now: datetime) -> None:
@@ -120,17 +119,15 @@ def _warn(run: Run, merchant: Any, now: datetime) -> None:
     log.info("merchant.warned", merchant=merchant.pk)
 
 
-def _lapse(run: Run, merchant: Merchant, *, seen_before: datetime, why: str) -> int:
+def _lapse(run: Run, merchant: Merchant, *, seen_before: datetime, reason: EndReason) -> int:
     """Returns how many offers have ended."""
-    unconfirmed = AnyOffer.objects.filter(merchant=merchant, withdrawn_at=None, seen_at__lt=seen_before)
+    unconfirmed = AnyOffer.objects.filter(merchant=merchant, state=SaleState.ON_SALE, seen_at__lt=seen_before)
     wine_ids = sorted(set(unconfirmed.values_list("wine_id", flat=True)))
     ended = 0
     for start in range(0, len(wine_ids), WINES_AT_ONCE):
         chunk = wine_ids[start : start + WINES_AT_ONCE]
         with run.fenced():
-            ended += lapse_offers(
-                merchant=merchant, wine_ids=chunk, seen_before=seen_before, why=why, now=timezone.now()
-            )
+            ended += ending.end_unheard(merchant, chunk, reason, seen_before=seen_before, now=timezone.now())
     if ended:
-        log.info("offers.lapsed", merchant=merchant.pk, offers=ended, why=why)
+        log.info("offers.lapsed", merchant=merchant.pk, offers=ended, why=reason.why)
     return ended

@@ -14,10 +14,9 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from jobs.scheduler.job import Run
-from pricing.listings import removal
+from pricing.listings import ending, state
 from pricing.models import AnyOffer, Listing, Merchant
-
-REASON = "its stated end has passed"  # `why` in the events
+from pricing.sale_states import EndReason, SaleState
 
 
 def end_expired_offers(run: Run) -> None:
@@ -36,14 +35,17 @@ def end_expired_offers(run: Run) -> None:
 
 
 def _end(merchant: Merchant, source_ids: list[str], ends_at: datetime, now: datetime) -> None:
-    """Takes the listings' prices. An offer stays if it has another price, for example from the API."""
-    expired = Listing.objects.filter(merchant=merchant, source_id__any_of=source_ids, ends_at=ends_at)
-    list(expired.select_for_update().order_by("source_id").values_list("pk"))
-
+    """Ends the listings. An offer stays if it has another price, for example from the API."""
     offers = AnyOffer.objects.filter(merchant=merchant, wine=OuterRef("wine"), terms=OuterRef("terms"))
     at_its_price = offers.alias(asked=Coalesce("case_price", "native_price", "price_usd")).filter(
         asked=OuterRef("price")
     )
-    expired.exclude(Exists(at_its_price)).update(price=None, price_digest=None)
-    offered = list(expired.exclude(price=None).values_list("source_id", flat=True))
-    removal.lapse_rows(merchant=merchant, source_ids=offered, reason=REASON, at=ends_at, attributes={}, now=now)
+    expired = Listing.objects.filter(merchant=merchant, source_id__any_of=source_ids, ends_at=ends_at)
+    locking = expired.filter(state=SaleState.ON_SALE).select_for_update().order_by("source_id")
+    listings = list(locking.annotate(is_offered=Exists(at_its_price)))
+
+    for listing in listings:
+        if not listing.is_offered:
+            state.end(listing, EndReason.PAST_ITS_END, at=None, now=ends_at)
+    reasons = {listing.source_id: EndReason.PAST_ITS_END for listing in listings if listing.is_offered}
+    ending.end_each(merchant, listings, reasons, at=ends_at, now=now)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from jobs.lib.database import fetch_tuples, fetch_value
 from pricing import labels
-from pricing.catalogues.problems import Problems
+from pricing.catalogues.rows.problems import Problems
 from pricing.following import unread_prices
 from pricing.models import Merchant
 from pricing.search.unread import IS_CONFIRMED, SHOPS, confirmation_limits
@@ -35,7 +35,7 @@ LAST_PROBLEMS = f"""
 WITH {CHECKED_SHOPS}
 SELECT shop.id, last.problems::text FROM shop CROSS JOIN LATERAL (
     SELECT problems, as_of FROM pricing_cataloguefile
-    WHERE merchant_id = shop.id AND status = 'done' AND NOT late ORDER BY id DESC LIMIT 1
+    WHERE merchant_id = shop.id AND status = 'done' AND coverage <> 'late' ORDER BY id DESC LIMIT 1
 ) last
 WHERE last.problems ? 'wines' AND last.as_of > CASE WHEN shop.is_followed THEN %(read_since)s ELSE %(sent_since)s END
 """  # noqa: S608

@@ -11,7 +11,7 @@ from jobs.admin.base import change_url
 from jobs.hooks import DeadLetterMessage, RawSource
 from jobs.lib.time_format import utc
 from pricing import labels
-from pricing.catalogues.row_source import read_excerpt
+from pricing.catalogues.rows.row_source import read_excerpt
 from pricing.corrections.offers import list_offers
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES
 from pricing.feeds import raw_requests

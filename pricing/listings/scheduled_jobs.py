@@ -13,7 +13,7 @@ from django.db.models import F, Q, QuerySet
 from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings import recording, shop_products, state
+from pricing.listings import recording, state
 from pricing.listings.identifying.shop_listings import assume_all_listed
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
@@ -34,7 +34,7 @@ def match_waiting(run: Run) -> None:
 def waiting_listings() -> QuerySet[Listing]:
     """Returns the single bottles without a wine whose merchants may add one."""
     unmatched = Listing.objects.filter(wine=None, occurred_at__isnull=False, set_aside_at=None, sent_wine_id="")
-    unmatched = unmatched.exclude(shop_products.IS_UNPUBLISHED)
+    unmatched = unmatched.exclude(state.IS_UNPUBLISHED)
     return unmatched.filter(merchant__adds_wines=True).exclude(name="").exclude(pack__gt=1)
 
 

@@ -2,27 +2,27 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from django.db import transaction
 from django.db.models import Q
 
 from pricing import labels
-from pricing.listings import state, wine_offers
+from pricing.listings import state
 from pricing.listings.identifying import identify, wine_store
 from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
+from pricing.listings.settling import Ending, NewPrice, lock_wines, settle
 from pricing.listings.state import (
     listing_details,
 )
-from pricing.listings.wine_offers import EndedListing, lock_wines
-from pricing.models import AnyOffer, Listing, Merchant
-from pricing.models.offers import IS_LAPSED
+from pricing.models import Listing, Merchant
 from pricing.names import matching
 from pricing.names.listed import ListedPrice, MatchedBy
-from pricing.offers.services import INSTANT, record_observations
+from pricing.sale_states import EndReason
 
-SAME_FILE = timedelta(seconds=10)  # each row of a file counts as a microsecond later
+NO_ROW_DIGEST = 0  # the listing has its price from a row, and the next file records that row again
 
 
 class MismatchError(Exception):
@@ -51,47 +51,56 @@ def match(
         wine_store.remember(identify.find_new_aliases([listing], now=now), now=now, retagged=retagged)
         if listing.occurred_at is None:
             return ListingResult(listing.source_id, None, KeptReason.NO_PRICE)
+
+        endings = []
+        if old_wine_id and (old_wine_id, old_terms) != (wine_id, listing.terms):
+            reason = EndReason.OTHER_TERMS if old_wine_id == wine_id else EndReason.OTHER_WINE
+            endings.append(Ending(listing, (old_wine_id, old_terms), reason, listing.occurred_at))
+        if listing.reason:
+            reason = EndReason.read(listing.reason, listing.state)
+            endings.append(Ending(listing, (wine_id, listing.terms), reason, listing.occurred_at))
+
+        price = _stored_price(listing, at=listing.occurred_at)
+        kept_reason = find_kept_reason(listing, price)
+        prices = [] if kept_reason else [NewPrice(listing, make_observation(listing, price), is_row=listing.in_file)]
         attributes = {"matched_by": by, "listing": listing.source_id}
-        ended = wine_offers.find_ended(
-            listing, old_wine_id=old_wine_id, old_terms=old_terms, reason=KeptReason.NO_PRICE, since=listing.occurred_at
-        )
-        wine_offers.end_offers(listing.merchant, ended, wines, attributes, now)
-        price = ListedPrice(
-            listing.source_id,
-            details,
-            listing.price,
-            listing.currency,
-            listing.occurred_at if old_wine_id else _time_after_lapse(listing, listing.occurred_at),
-            quantity=listing.quantity,
-        )
-        if reason := find_kept_reason(listing, price):
-            return ListingResult(listing.source_id, None, reason)
-        [outcome] = record_observations(
-            merchant=listing.merchant,
-            observations=[make_observation(listing, price)],
-            attributes=attributes,
-            now=now,
-        )
-        return ListingResult(listing.source_id, outcome, None)
+        settled = settle(listing.merchant, wines, prices=prices, endings=endings, attributes=attributes, now=now)
+        outcome = settled.outcomes.get(listing.source_id)
+        return ListingResult(listing.source_id, outcome, None if outcome else kept_reason or KeptReason.ASKING_SHOP)
 
 
-def _time_after_lapse(listing: Listing, at: datetime) -> datetime:
-    """Returns the time for a listing's price. If our doubt about it has let the offer lapse, it follows that."""
-    offers = AnyOffer.objects.filter(merchant=listing.merchant_id, wine=listing.wine_id, terms=listing.terms)
-    lapsed = offers.filter(IS_LAPSED, seen_at__range=(at, at + SAME_FILE))
-    seen_at = lapsed.values_list("seen_at", flat=True).first()
-    return seen_at + INSTANT if seen_at else at
+def _stored_price(listing: Listing, *, at: datetime) -> ListedPrice:
+    details = listing_details(listing)
+    return ListedPrice(listing.source_id, details, listing.price, listing.currency, at, quantity=listing.quantity)
 
 
 def unmatch(listing: Listing, *, unclear: str, now: datetime) -> None:
-    """Takes a listing from its wine, and lets its offer lapse. The caller has locked both."""
+    """Takes a listing from its wine, whose offer is then unconfirmed. The caller has locked both."""
     assert listing.wine_id is not None
     wines = lock_wines([listing.wine_id])
-    ended = EndedListing(listing.wine_id, listing.terms, now, KeptReason.UNMATCHED, is_lapse=True)
+    ending = Ending(listing, (listing.wine_id, listing.terms), EndReason.BOTTLE_UNCLEAR, now)
     state.set_details(listing, replace(listing_details(listing), packing=None, unclear=unclear))
     listing.wine, listing.matched_by = None, ""
     state.save([listing])
-    wine_offers.end_offers(listing.merchant, [ended], wines, {}, now)
+    settle(listing.merchant, wines, endings=[ending], attributes={}, now=now)
+
+
+def put_back_on_sale(merchant: Merchant, listings: Sequence[Listing], *, at: datetime, now: datetime) -> None:
+    """Gives locked listings their last prices again, as rows of the merchant's list. Call it in a transaction."""
+    for listing in listings:
+        assert listing.last_price is not None
+        state.put_on_sale(listing, listing.last_price, since=at)
+        listing.in_file, listing.missing_since, listing.price_digest = True, None, NO_ROW_DIGEST
+    state.save(listings)
+
+    wines = lock_wines(listing.wine_id for listing in listings)
+    prices = []
+    for listing in listings:
+        listing.wine = wines.get(listing.wine_id or "")
+        price = _stored_price(listing, at=at)
+        if find_kept_reason(listing, price) is None:
+            prices.append(NewPrice(listing, make_observation(listing, price), is_row=True))
+    settle(merchant, wines, prices=prices, attributes={}, now=now)
 
 
 def set_aside(*, listing_id: int, now: datetime) -> bool:
@@ -102,4 +111,4 @@ def set_aside(*, listing_id: int, now: datetime) -> bool:
 
 def expect_changes(merchant: Merchant) -> None:
     """Makes the next import record every row of the merchant's catalogue file, including unchanged ones."""
-    Listing.objects.filter(merchant=merchant, price_digest__isnull=False).update(price_digest=0)
+    Listing.objects.filter(merchant=merchant, price_digest__isnull=False).update(price_digest=NO_ROW_DIGEST)

@@ -9,9 +9,12 @@ from typing import Any, TypeAlias
 from django.core.exceptions import ValidationError
 from django.db import models
 from django.db.models import CharField, Lookup, Q
+from django.db.models.fields.json import KeyTransform
 
 from pricing.constants import CURRENCIES, MAX_LINK_LENGTH, TAX_EXCLUDED, TAX_INCLUDED, TAX_UNKNOWN, TAXES
 from pricing.countries import COUNTRIES
+from pricing.import_settings import ImportSettings
+from pricing.sale_states import SaleState
 from pricing.terms import MAX_KEY_LENGTH, PLAIN
 
 TAX_LABELS = {TAX_INCLUDED: "with tax", TAX_EXCLUDED: "without tax"}
@@ -90,3 +93,41 @@ class AnyOf(Lookup):  # type: ignore[type-arg]
         left, parameters = self.process_lhs(compiler, connection)
         right, members = self.process_rhs(compiler, connection)
         return f"{left} = ANY ({right}::text[])", (*parameters, *members)
+
+
+ENDED_STATES = [SaleState.OUT_OF_STOCK.value, SaleState.UNCONFIRMED.value]
+
+
+def state_field() -> models.TextField[str, str]:
+    """Returns the field for a SaleState."""
+    return models.TextField(default=SaleState.ON_SALE.value, db_default=SaleState.ON_SALE.value, editable=False)
+
+
+def reason_field() -> models.TextField[str, str]:
+    """Returns the field for an EndReason. It has no choices, so that a new reason needs no migration."""
+    return models.TextField(default="", db_default="", editable=False, help_text="Why it is not on sale.")
+
+
+class ImportSettingsField(models.JSONField):
+    """Stores ImportSettings as JSON. To migrations, it is a plain JSONField."""
+
+    def from_db_value(self, value: Any, expression: Any, connection: Any) -> Any:
+        stored = super().from_db_value(value, expression, connection)
+        return stored if isinstance(expression, KeyTransform) else self.to_python(stored)
+
+    def to_python(self, value: Any) -> Any:
+        return ImportSettings.from_json(value) if isinstance(value, dict) else value
+
+    def get_prep_value(self, value: Any) -> Any:
+        return super().get_prep_value(value.as_json() if isinstance(value, ImportSettings) else value)
+
+    def value_to_string(self, obj: models.Model) -> Any:
+        return self.get_prep_value(self.value_from_object(obj))
+
+    def deconstruct(self) -> tuple[str, str, Any, Any]:
+        name, _, args, kwargs = super().deconstruct()
+        return name, "django.db.models.JSONField", args, kwargs
+
+    def clone(self) -> Any:
+        _, _, args, kwargs = self.deconstruct()
+        return models.JSONField(*args, **kwargs)

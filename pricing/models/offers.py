@@ -3,23 +3,26 @@
 from datetime import UTC
 
 from django.db import models
-from django.db.models import F, Q
+from django.db.models import Q
 from django.db.models.functions import Now, TruncMinute
 
 from pricing.models.fields import (
+    ENDED_STATES,
     PRICE_DECIMALS,
     PRICE_DIGITS,
     native_price_constraint,
     native_price_field,
+    reason_field,
+    state_field,
     tax_constraint,
     tax_field,
     terms_field,
 )
 from pricing.models.offer_details import OfferDetails
+from pricing.sale_states import SaleState
 from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
-IS_LAPSED = Q(withdrawn_at=F("lapsed_at"))  # any other offer that has ended is out of stock
 
 
 # Remove after 0.16.0: the table's partitions, pricing_offer and pricing_specialoffer, since 0.15.0 restores no backup
@@ -45,11 +48,18 @@ class AnyOffer(OfferDetails):
     )
     native_price = native_price_field()
     native_currency = models.CharField(max_length=3, blank=True, db_default="")
+    state = state_field()
+    reason = reason_field()
     withdrawn_at = models.DateTimeField(
-        null=True, blank=True, help_text="When the wine went out of stock. The offer keeps its last price."
+        null=True, blank=True, help_text="Since when it is out of stock or unconfirmed. It keeps its last price."
     )
     lapsed_at = models.DateTimeField(
-        null=True, blank=True, help_text="When it last ended because we could no longer confirm it."
+        null=True, blank=True, help_text="When it last became unconfirmed. Older rows of the history do not say that."
+    )
+    listed_at = models.DateTimeField(
+        null=True,
+        editable=False,
+        help_text="The time of its listings’ last data. Empty if the last word was the API’s.",
     )
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
 
@@ -62,6 +72,11 @@ class AnyOffer(OfferDetails):
             models.CheckConstraint(name="pricing_anyoffer_price", condition=Q(price_usd__gt=0)),
             models.CheckConstraint(
                 name="pricing_anyoffer_terms", condition=Q(terms=PLAIN) | Q(terms__regex=KEY_PATTERN)
+            ),
+            models.CheckConstraint(
+                name="pricing_anyoffer_state",
+                condition=Q(state=SaleState.ON_SALE.value, reason="", withdrawn_at=None)
+                | (Q(state__in=ENDED_STATES, withdrawn_at__isnull=False) & ~Q(reason="")),
             ),
             native_price_constraint("pricing_anyoffer_native"),
             tax_constraint("pricing_anyoffer_tax"),

@@ -71,7 +71,7 @@ class PriceSource(models.Model):
         editable=False,
         help_text="When a webhook or an export last left a doubt that its list has to settle.",
     )
-    # See listings/waits/product_requests.py.
+    # See shop_systems/waits/product_requests.py.
     products_due_at = models.DateTimeField(
         null=True, editable=False, help_text="When the queued check of its waiting products is due."
     )
@@ -217,7 +217,7 @@ MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource
 
 
 class ListWait(models.Model):
-    """A product or page that a webhook has named, until a list has outlasted it. See listings/waits/__init__.py."""
+    """A product or page that a webhook has named, until a list has outlasted it. See shop_systems/waits/__init__.py."""
 
     pk = models.CompositePrimaryKey("merchant_id", "system_id")
     merchant = models.ForeignKey(

@@ -15,9 +15,10 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 
 from pricing.currencies import exchange_rates
-from pricing.models import HeldPrice, Listing, Merchant, Wine
+from pricing.models import AnyOffer, HeldPrice, Listing, Merchant, Wine
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
 from pricing.price_rules import PRICE_FIELDS, PriceObservation
+from pricing.sale_states import EndReason
 
 BATCH_SIZE = 500
 
@@ -70,9 +71,16 @@ def release_convertible(*, now: datetime) -> int:
 
 
 def reject(*, held_id: int) -> bool:
-    """Deletes a held price as wrong. Returns False if it was released or rejected before."""
-    deleted, _ = HeldPrice.objects.filter(pk=held_id).delete()
-    return deleted == 1
+    """Deletes a held price as wrong, so its offer stays unconfirmed. Returns False if it was reviewed before."""
+    with transaction.atomic():
+        held = HeldPrice.objects.select_for_update().filter(pk=held_id).first()
+        if held is None:
+            return False
+        held.delete()
+        of_offer = {"merchant": held.merchant_id, "wine": held.wine_id, "terms": held.terms}
+        if not HeldPrice.objects.filter(**of_offer).exists():
+            AnyOffer.objects.filter(**of_offer, reason=EndReason.PRICE_HELD).update(reason=EndReason.PRICE_REJECTED)
+        return True
 
 
 def _release_batch(merchant: Merchant, batch: Sequence[HeldPrice], now: datetime) -> int:

@@ -21,6 +21,7 @@ from pricing.money.conversion import CurrencyAmount, stated_price
 from pricing.offers import labels
 from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.store import SHOP_OFFERS
+from pricing.sale_states import EndReason, SaleState
 from pricing.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
 
 # The price that each `offer` had at `earlier`, if it was in stock then. An offer that has not changed since had its
@@ -42,8 +43,7 @@ EARLIER_PRICE = """LATERAL (
 # In SQL, because Django needs longer to build this query than Postgres to run it, and most pages do.
 OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)}, website,
-       offer.price_usd, offer.native_price, offer.native_currency, occurred_at, withdrawn_at,
-       coalesce(withdrawn_at = lapsed_at, false) AS is_lapsed,
+       offer.price_usd, offer.native_price, offer.native_currency, occurred_at, withdrawn_at, state, reason,
        earlier.price_usd AS earlier_usd, earlier.native_price AS earlier_native,
        earlier.native_currency AS earlier_currency, {", ".join(OFFER_DETAILS)}
 FROM {SHOP_OFFERS} offer LEFT JOIN {EARLIER_PRICE} ON true
@@ -66,9 +66,13 @@ class CurrentOffer(OfferConditions):
     earlier: ObservedPrice | None
     seen_at: datetime
     withdrawn_at: datetime | None = None
-    is_lapsed: bool = False  # it has ended because we could no longer confirm it
+    reason: EndReason | None = None  # why it has ended
     url: str = ""
     details: Mapping[str, Any] = field(default_factory=dict, hash=False)
+
+    @property
+    def is_lapsed(self) -> bool:
+        return self.reason is not None and self.reason.state is SaleState.UNCONFIRMED
 
     @property
     def host(self) -> str:
@@ -170,7 +174,7 @@ def _current_offer(row: Any, earlier_at: datetime | None) -> CurrentOffer:
         current=current,
         earlier=earlier,
         withdrawn_at=row.withdrawn_at,
-        is_lapsed=row.is_lapsed,
+        reason=EndReason.read(row.reason, row.state) if row.reason else None,
         url=row.url or row.website,
         details={name: getattr(row, name) for name in OFFER_DETAILS},
     )

@@ -7,7 +7,7 @@ from typing import Any
 
 from django.conf import settings
 
-from pricing.catalogues import report
+from pricing.catalogues.reports import report
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY, TAXES
 from pricing.feeds import cloudevents, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES

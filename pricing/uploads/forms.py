@@ -9,10 +9,11 @@ from typing import Any
 from django import forms
 from django.forms.boundfield import BoundField
 
-from pricing.catalogues import column_choices, sheet_summaries
-from pricing.catalogues.column_choices import SheetChoice
+from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers.column_choices import SheetChoice
+from pricing.catalogues.answers.sheet_form import REQUIRED, SheetForm, StoredSheet, select_sheets
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
-from pricing.catalogues.sheet_form import REQUIRED, SheetForm, StoredSheet, select_sheets
+from pricing.catalogues.reports import sheet_summaries
 from pricing.column_choice import field_name
 from pricing.constants import CURRENCIES
 from pricing.following.sources.services import MAX_NAME_LENGTH

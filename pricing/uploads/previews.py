@@ -24,11 +24,12 @@ from jobs.tasks import task_options
 from jobs.tasks.api import task
 from jobs.tasks.work import work_of_task
 from pricing import labels as pricing_labels
-from pricing.catalogues import example_offers, files, row_source
-from pricing.catalogues.column_choices import CHOICE_FIELDS
+from pricing.catalogues import files
+from pricing.catalogues.answers.column_choices import CHOICE_FIELDS
 from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row
-from pricing.catalogues.row_source import CatalogueReader
+from pricing.catalogues.rows import example_offers, row_source
+from pricing.catalogues.rows.row_source import CatalogueReader
 from pricing.listings.identifying.identify import item_of_price
 from pricing.models import CatalogueFile, CatalogueSettings, Listing
 from pricing.names.listed import ListedPrice

@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 from django.db.models import Exists, OuterRef, Q, QuerySet
 
 from pricing import labels as pricing_labels
-from pricing.catalogues import changes
-from pricing.catalogues.problems import describe_unclear
+from pricing.catalogues.reports import changes
+from pricing.catalogues.rows.problems import describe_unclear
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing
 from pricing.money.amounts import format_money
 from pricing.uploads import labels, unmatched_rows

@@ -8,7 +8,10 @@ from typing import Any
 
 from django.db import transaction
 
-from pricing.catalogues import column_choices, files, missing_rows, row_source
+from pricing.catalogues import files
+from pricing.catalogues.answers import column_choices
+from pricing.catalogues.missing import parts
+from pricing.catalogues.rows import row_source
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 from pricing.uploads import labels, previews
@@ -161,4 +164,4 @@ def discard(draft: CatalogueFile) -> None:
 def answer_short_files(merchant: Merchant, short_files: str, *, now: datetime) -> None:
     """Saves whether the merchant's much shorter files are parts. If so, the offers that they lacked return."""
     CatalogueSettings.objects.filter(merchant=merchant).update(short_files=short_files)
-    missing_rows.restore(merchant, now=now)
+    parts.restore(merchant, now=now)

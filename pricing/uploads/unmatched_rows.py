@@ -8,7 +8,7 @@ from datetime import datetime
 from django.db import transaction
 
 from pricing import labels as pricing_labels
-from pricing.catalogues.row_source import asks_about_cases
+from pricing.catalogues.rows.row_source import asks_about_cases
 from pricing.listings import services as listing_services
 from pricing.listings.identifying import identify, wine_store
 from pricing.listings.identifying.identify import Identifier, Item

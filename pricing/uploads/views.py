@@ -12,7 +12,9 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods
 
-from pricing.catalogues import column_choices, missing_rows, report
+from pricing.catalogues.answers import column_choices
+from pricing.catalogues.missing import parts
+from pricing.catalogues.reports import report
 from pricing.following.sources import senders
 from pricing.following.sources.access import log_action, may_upload, operator_page
 from pricing.following.sources.selectors import describe_missing_worker
@@ -140,7 +142,7 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
         "may_upload": may_upload(request),
         "is_importing": last is not None and last.is_importing and not sender.failure,
         "progress": report.progress(last) if last else None,
-        "offline_count": missing_rows.awaiting_answer().filter(merchant=merchant_id).count(),
+        "offline_count": parts.awaiting_answer().filter(merchant=merchant_id).count(),
     }
     if last and last.status == CatalogueFile.Status.UPLOADED:
         context["missing_worker"] = describe_missing_worker()

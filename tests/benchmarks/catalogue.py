@@ -160,8 +160,9 @@ def child(options: argparse.Namespace) -> None:
 def prepare(path: Path) -> dict[str, int]:
     from django.db import connection
 
-    from pricing.catalogues import diff, files, importer, leases
-    from pricing.catalogues.prefetcher import Prefetcher
+    from pricing.catalogues import files, leases
+    from pricing.catalogues.importing import diff, importer
+    from pricing.catalogues.importing.prefetcher import Prefetcher
     from pricing.models import CatalogueSettings, Merchant
 
     merchant = Merchant.objects.create(id=MERCHANT, name="Bench", currency="USD")
@@ -182,7 +183,9 @@ def prepare(path: Path) -> dict[str, int]:
 
 
 def take(path: Path, profile: bool) -> dict:
-    from pricing.catalogues import files, importer, report
+    from pricing.catalogues import files
+    from pricing.catalogues.importing import importer
+    from pricing.catalogues.reports import report
     from pricing.models import Merchant
 
     parts: dict[str, float] = {}

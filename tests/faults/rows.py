@@ -7,7 +7,7 @@ from typing import Any
 
 from django.db import connection, transaction
 
-from pricing.catalogues import staging
+from pricing.catalogues.rows import staging
 
 # All tables with their columns, and the triggers that fire even for replicated changes: those keep rows from being
 # deleted.

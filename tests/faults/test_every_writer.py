@@ -20,7 +20,7 @@ from jobs.dead_letters.services import ACTIONS
 from jobs.models import AuditEntry
 from jobs.subscriptions import load_routes
 from jobs.worker.external import thread_runner
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from tests.faults import mail_server, subjects
 from tests.faults.crash import Points, sweep
 from tests.faults.rows import SavedRows

@@ -22,7 +22,7 @@ from jobs.messages import NewMessage
 from jobs.models import Delivery, JobRun, ScheduledJob
 from jobs.outbox import publish
 from jobs.testing import run_pending
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.following.sources.services import check_now
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import AnyOffer

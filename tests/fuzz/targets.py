@@ -12,7 +12,7 @@ from datetime import UTC, date, datetime
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.feeds import cloudevents, formats, observations
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import parse_json

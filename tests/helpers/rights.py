@@ -42,7 +42,7 @@ from jobs.worker.external.consumer import ExternalConsumer
 from jobs.worker.external.thread_runner import ThreadRunner
 from jobs.worker.process.draining import drain
 from jobs.worker.transactional.consumer import TransactionalConsumer
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.following import handler as sources_handler
 from tests import ROOT
 from tests.helpers import server

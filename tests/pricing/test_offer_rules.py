@@ -6,6 +6,7 @@ import pytest
 
 from pricing import price_rules
 from pricing.price_rules import OfferState, PriceVerdict
+from pricing.sale_states import EndReason
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.observed import seen
 
@@ -88,7 +89,7 @@ IN_EUROS = OfferState(
     native_price=Decimal("100.00"),
     native_currency="EUR",
 )
-GONE = price_rules.withdraw_offer(CURRENT, at=NOW + 70 * MINUTE, now=NOW)
+GONE = price_rules.end_offer(CURRENT, EndReason.SOLD_OUT, at=NOW + 70 * MINUTE, now=NOW)
 
 
 def euros(price, minutes, dollars=None):
@@ -134,12 +135,15 @@ def test_the_verdict_about_a_price_of_what_was_withdrawn(price, minutes, verdict
 
 
 def test_a_stale_withdrawal_changes_nothing():
-    assert price_rules.withdraw_offer(CURRENT, at=NOW + 59 * MINUTE, now=NOW) == CURRENT
-    assert price_rules.withdraw_offer(CURRENT, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
+    assert price_rules.end_offer(CURRENT, EndReason.SOLD_OUT, at=NOW + 59 * MINUTE, now=NOW) == CURRENT
+    assert (
+        price_rules.end_offer(CURRENT, EndReason.SOLD_OUT, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at
+        == NOW + 60 * MINUTE
+    )
 
 
 def test_a_repeated_withdrawal_keeps_its_first_time_and_makes_prices_in_between_late():
-    again = price_rules.withdraw_offer(GONE, at=NOW + 90 * MINUTE, now=NOW)
+    again = price_rules.end_offer(GONE, EndReason.SOLD_OUT, at=NOW + 90 * MINUTE, now=NOW)
     assert again.withdrawn_at == NOW + 70 * MINUTE
     assert price_rules.decide(seen("154.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.STALE
     assert price_rules.decide(seen("189.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.UNCHANGED
@@ -164,7 +168,7 @@ def test_in_all_orders_of_prices_and_withdrawals_the_latest_says_whether_it_is_o
             for price, minutes in order:
                 at = NOW + minutes * MINUTE
                 if price is None:
-                    current = current and price_rules.withdraw_offer(current, at=at, now=NOW)
+                    current = current and price_rules.end_offer(current, EndReason.SOLD_OUT, at=at, now=NOW)
                     continue
                 verdict = price_rules.decide(seen(price, at), current, hold_factor=FACTOR)
                 if verdict is PriceVerdict.APPLIED:

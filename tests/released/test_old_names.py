@@ -8,7 +8,7 @@ from django.test import Client
 from jobs.admin.base import change_url
 from jobs.incidents import runbooks
 from jobs.models import Incident
-from pricing.catalogues import report
+from pricing.catalogues.reports import report
 from pricing.models import CatalogueFile
 from tests.helpers.cast import with_app
 from tests.released import dumps

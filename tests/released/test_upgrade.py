@@ -37,7 +37,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.tasks import cancel
 from jobs.tasks.api import task
 from jobs.testing import run_job, run_pending
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.corrections.services import undo
 from pricing.following.sources import rates
 from pricing.freshness.lapses import is_warned, senders_with_offers
@@ -51,7 +51,6 @@ from pricing.models import (
     Listing,
     ListWait,
     Merchant,
-    MissingRow,
     PriceHistory,
     PriceSource,
     SigningSecret,
@@ -518,7 +517,7 @@ def test_its_json_link_gives_the_estimate_the_lapsed_price_and_the_spirit(upgrad
 
 @pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
 def test_its_offers_stay_lapsed_and_its_silent_merchant_stays_warned(upgraded: Values) -> None:
-    assert AnyOffer.objects.filter(merchant="mch_1003", withdrawn_at=F("lapsed_at")).count() == 2
+    assert AnyOffer.objects.filter(merchant="mch_1003", state="unconfirmed").count() == 2
     assert [merchant.pk for merchant in senders_with_offers() if is_warned(merchant)] == ["mch_1004"]
 
 
@@ -612,8 +611,10 @@ def test_its_people_find_their_alerts_bottles_and_likes(
 
 @pytest.mark.parametrize("upgraded", ["1fc17b80"], indirect=True)
 def test_its_offers_stay_lapsed_and_its_missing_row_stays_warned_of(upgraded: Values) -> None:
-    assert AnyOffer.objects.filter(merchant="mch_127_0_0_1_8161", withdrawn_at=F("lapsed_at")).count() == 2
-    assert list(MissingRow.objects.values_list("merchant", "source_id")) == [("mch_1101", "HL-13")]
+    assert AnyOffer.objects.filter(merchant="mch_127_0_0_1_8161", state="unconfirmed").count() == 2
+    assert list(Listing.objects.exclude(missing_since=None).values_list("merchant", "source_id")) == [
+        ("mch_1101", "HL-13")
+    ]
 
 
 @pytest.fixture

@@ -20,6 +20,7 @@ from winecellar.upgrades.from_0_5 import further_purchases, unchanged_pages
 from winecellar.upgrades.from_0_8 import shop_products
 from winecellar.upgrades.from_0_10 import draft_wines, shopify_markets
 from winecellar.upgrades.from_0_14 import former_members, sheet_answers, unsupported_offers, webhook_prices
+from winecellar.upgrades.from_0_15 import outlived_offers
 from winecellar.upgrades.rematching.refused import match_refused
 from winecellar.upgrades.rematching.steps import match_again
 from winecellar.upgrades.rematching.wine_keys import renew_keys
@@ -58,4 +59,5 @@ CONVERSIONS = [
     conversion("webhook-prices", webhook_prices.hide_all),
     conversion("sheet-answers", sheet_answers.convert),
     conversion("former-members", former_members.forget_all_words),
+    conversion("outlived-offers", outlived_offers.end_all),
 ]

@@ -11,7 +11,8 @@ from django.http.request import UnreadablePostError
 from django.urls import reverse
 from django.utils import timezone
 
-from pricing.catalogues import files, report
+from pricing.catalogues import files
+from pricing.catalogues.reports import report
 from pricing.feeds import arrivals
 from pricing.feeds.authentication import authenticate
 from pricing.feeds.errors import FeedError

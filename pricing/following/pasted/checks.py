@@ -41,13 +41,13 @@ from pricing.following.shops.product_downloads import ProductDownloader
 from pricing.following.sources import services as sources
 from pricing.following.sources import waiting
 from pricing.following.sources.retries import has_failed_too_long
+from pricing.listings import ending
 from pricing.models import FollowedBottle, PastedPage
-from pricing.offers.services import lapse_offers
+from pricing.sale_states import EndReason
 
 log = structlog.get_logger(__name__)
 
 GONE = (404, 410)
-UNREADABLE = "the page could not be read"  # `why` in the event
 
 
 def read_page(source_id: int) -> timedelta | None:
@@ -167,7 +167,7 @@ def _lapse(source: PastedPage, reason: str) -> None:
         wines = [prices.wine_of(followed) for followed in source.bottles.select_related("private_wine")]
         if source.merchant:
             wine_ids, seen_before = [wine.pk for wine in wines if wine], now - settings.PAGE_GRACE_PERIOD
-            lapse_offers(merchant=source.merchant, wine_ids=wine_ids, seen_before=seen_before, why=UNREADABLE, now=now)
+            ending.end_unheard(source.merchant, wine_ids, EndReason.PAGE_UNREADABLE, seen_before=seen_before, now=now)
         source.bottles.filter(missing_since=None).update(missing_since=now)
         source.bottles.update(missing_reason=reason)
 
@@ -201,7 +201,8 @@ def _record_bottle(followed: FollowedBottle, found: Reading | MissingError, now:
             with transaction.atomic():
                 prices.record_price(followed, variant, now=now, is_later_reading=not was_false_case)
     except (MissingError, FeedError) as error:
-        prices.end_offer(followed, is_lapse=isinstance(error, UnreadPriceError | FeedError), now=now)
+        may_be_on_sale = isinstance(error, UnreadPriceError | FeedError)
+        prices.end_offer(followed, EndReason.PRICE_UNREADABLE if may_be_on_sale else EndReason.NOT_ON_PAGE, now=now)
         return error.message if isinstance(error, FeedError) else str(error)
     return ""
 

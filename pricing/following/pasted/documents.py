@@ -11,7 +11,7 @@ from typing import Any
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.feeds import raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.raw_requests import FeedRequest

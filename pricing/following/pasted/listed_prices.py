@@ -7,7 +7,7 @@ from datetime import datetime
 
 from pricing import labels
 from pricing.catalogues.readers.rows import MAX_CATEGORY_LENGTH, MAX_PRODUCER_LENGTH, MAX_TEXT_LENGTH
-from pricing.catalogues.row_interpreter import MAX_NAME_LENGTH
+from pricing.catalogues.rows.row_interpreter import MAX_NAME_LENGTH
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.following.pasted import documents, stored

@@ -22,6 +22,7 @@ from pricing.following.product_pages.wording.captions import shown_packing, with
 from pricing.following.product_pages.wording.counts import without_other_counts
 from pricing.models import AnyOffer, FollowedBottle, Wine
 from pricing.names.bottle_sizes import UnclearSizeError, find_packing
+from pricing.sale_states import EndReason
 from pricing.terms import Terms
 
 
@@ -138,7 +139,7 @@ def _replace_wine(followed: FollowedBottle, old: Wine, *, factor: int, now: date
 
     All prices of the old wine were too low by the factor, so the new one starts without a history.
     """
-    prices.end_offer(followed, is_lapse=True, now=now)
+    prices.end_offer(followed, EndReason.BOTTLE_UNCLEAR, now=now)
     wine = publishing.make_private(followed, now=now)
     callbacks.correct_page_alerts(user_id=followed.user_id, source_id=old.pk, target_id=wine.pk, factor=factor)
     old.merged_wines.update(merged_into=wine)

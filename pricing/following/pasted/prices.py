@@ -5,9 +5,9 @@ from __future__ import annotations
 import secrets
 from datetime import datetime
 
+from django.db import transaction
 from django.db.models import QuerySet
 
-from pricing import labels
 from pricing.constants import LARGEST_PRICE
 from pricing.currencies import exchange_rates
 from pricing.following.pasted import documents, stored
@@ -15,13 +15,14 @@ from pricing.following.pasted.bottles import PageBottle, describe_bottle
 from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.variants.listing_details import read_details
-from pricing.listings import recording, removal
-from pricing.listings.wine_offers import row_time
+from pricing.listings import ending, recording
 from pricing.models import FollowedBottle, Listing, Merchant, PastedPage, Wine
 from pricing.names import keys
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from pricing.terms import Terms
+from pricing.times import INSTANT
 
 
 def merchant_of(followed: FollowedBottle) -> Merchant:
@@ -83,13 +84,13 @@ def record_price(
     """
     pin, merchant, wine_id = stored.load_pin(followed.pin), merchant_of(followed), followed.private_wine_id
     if variant is None or variant.is_price_unread:
-        end_offer(followed, is_lapse=variant is not None, now=now)
+        end_offer(followed, EndReason.PRICE_UNREADABLE if variant else EndReason.NOT_ON_PAGE, now=now)
         return
     if wine_id is None:
         _record_listing(followed, variant, now, has_arrivals=is_later_reading)
         return
     if variant.price is None or not variant.in_stock:
-        end_offer(followed, is_lapse=False, now=now)
+        end_offer(followed, EndReason.NOT_ON_PAGE, now=now)
         return
     bottle = stored.load_bottle(followed.details)
     terms = Terms.parse(bottle.terms)
@@ -124,26 +125,19 @@ def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime, *
     )
 
 
-def end_offer(followed: FollowedBottle, *, is_lapse: bool, now: datetime) -> None:
-    """Ends the offer of a followed bottle. `is_lapse` means that the page may still sell it."""
+def end_offer(followed: FollowedBottle, reason: EndReason, *, now: datetime) -> None:
     merchant, wine_id = merchant_of(followed), followed.private_wine_id
     if wine_id is None:
-        end_listing(merchant, followed.listing_id, is_lapse=is_lapse, now=now)
+        end_listing(merchant, followed.listing_id, reason, now=now)
     else:
-        why = labels.PRICE_NOT_READ if is_lapse else labels.NOT_ON_PAGE
-        withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=why, now=now, terms=None, is_lapse=is_lapse)
+        withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, reason=reason, now=now, terms=None)
 
 
-def end_listing(merchant: Merchant, listing_id: str, *, is_lapse: bool = False, now: datetime) -> None:
-    """Marks a listing as out of stock or lets its offer lapse, unless the merchant has sent a newer price."""
-    listing = Listing.objects.filter(merchant=merchant, source_id=listing_id).first()
-    if listing and listing.occurred_at:
-        removal.remove_from_file(
-            merchant=merchant,
-            source_ids=[listing_id],
-            withdrawal_reason=labels.PRICE_NOT_READ if is_lapse else labels.NOT_ON_PAGE,
-            is_lapse=is_lapse,
-            at=row_time(listing.occurred_at, 1),  # just after it, so that another listing's price can take over
-            attributes={},
-            now=now,
-        )
+@transaction.atomic
+def end_listing(
+    merchant: Merchant, listing_id: str, reason: EndReason = EndReason.NOT_ON_PAGE, *, now: datetime
+) -> None:
+    """Ends a page's listing just after its last reading, so that a newer price from the merchant stays."""
+    for listing in ending.lock(merchant, [listing_id]):
+        if listing.occurred_at:
+            ending.end(merchant, [listing], reason, at=listing.occurred_at + INSTANT, now=now, leaves_list=True)

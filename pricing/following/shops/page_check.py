@@ -20,9 +20,9 @@ from pricing.following.product_pages.product import PageProduct, UnreadablePageE
 from pricing.following.product_pages.reader import read_product
 from pricing.following.shops.downloader import OPTIONAL_WAIT, Downloader, add_time
 from pricing.following.shops.price_lists import ContradictedListError, ListSample, PriceList
-from pricing.listings import shop_products
 from pricing.models import PriceHistory, PriceSource
 from pricing.money.tax_rates import find_tax_factor
+from pricing.shop_systems import shop_products
 
 USUAL_PAGES = 2  # a third is read unless these say the same
 MAX_FACTOR = 2  # a page that is dearer still has the price of a case

@@ -11,7 +11,7 @@ from django.template.defaultfilters import pluralize
 
 from pricing import labels
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_source import CatalogueReader, asks_about_cases
+from pricing.catalogues.rows.row_source import CatalogueReader, asks_about_cases
 from pricing.listings.identifying import identify
 from pricing.models import CatalogueFile
 from pricing.money.amounts import format_money

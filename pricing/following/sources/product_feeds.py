@@ -14,7 +14,7 @@ from django.utils import timezone
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow
-from pricing.catalogues.row_source import file_limits
+from pricing.catalogues.rows.row_source import file_limits
 from pricing.fetching.client import Download
 from pricing.following.shops.downloader import download_document
 from pricing.following.shops.price_lists import (

@@ -9,7 +9,9 @@ from itertools import chain
 from django.db.models import Exists, OuterRef, QuerySet, Subquery
 
 from jobs.failed_work import FailedWork
-from pricing.catalogues import files, missing_rows
+from pricing.catalogues import files
+from pricing.catalogues.missing import parts
+from pricing.file_coverage import Coverage
 from pricing.following.sources.selectors import count_offers
 from pricing.models import CatalogueFile, Merchant, PriceSource
 
@@ -57,7 +59,7 @@ def with_status(merchants: Sequence[Merchant]) -> list[Sender]:
     merchant_ids = [merchant.pk for merchant in merchants]
     wines, held = count_offers(merchant_ids)
     newest = _find_newest_files(merchant_ids)
-    in_doubt = set(missing_rows.awaiting_answer().filter(merchant__in=merchant_ids).values_list("merchant", flat=True))
+    in_doubt = set(parts.awaiting_answer().filter(merchant__in=merchant_ids).values_list("merchant", flat=True))
     senders = []
     for merchant in merchants:
         last, imported, draft = newest[merchant.pk]
@@ -82,7 +84,7 @@ def find_file_to_answer(sender: Sender) -> CatalogueFile | None:
 
 def _find_newest_files(merchant_ids: Sequence[str]) -> dict[str, list[CatalogueFile | None]]:
     """Returns each merchant's last file, last imported file and draft."""
-    sent = files.select_sent().filter(late=False)
+    sent = files.select_sent().exclude(coverage=Coverage.LATE)
     kinds = (sent, sent.filter(status=Status.DONE), CatalogueFile.objects.filter(files.IS_DRAFT))
     newest = [Subquery(kind.filter(merchant=OuterRef("pk")).order_by("-pk").values("pk")[:1]) for kind in kinds]
     rows = Merchant.objects.filter(pk__in=merchant_ids).values_list("pk", *newest)

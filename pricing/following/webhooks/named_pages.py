@@ -16,11 +16,10 @@ from pricing.following.shops.webhook_fields import NamedProduct, ShopUpdate
 from pricing.following.shops.woocommerce import variations
 from pricing.following.shops.woocommerce.addresses import find_other_sender
 from pricing.listings.results import KeptReason, ListingResult
-from pricing.listings.waits import lapses, list_waits
-from pricing.listings.waits.list_waits import NO_ANSWER, NOT_ON_SALE
 from pricing.models import Listing, Merchant, PriceSource, SitemapPage
-
-WITHDRAWN_REASON = "not for sale, according to a webhook"
+from pricing.sale_states import EndReason
+from pricing.shop_systems.waits import lapses, list_waits
+from pricing.shop_systems.waits.list_waits import NO_ANSWER, NOT_ON_SALE
 
 
 def record(
@@ -74,7 +73,7 @@ def _begin_waits(merchant: Merchant, keys: list[str], *, is_for_sale: bool, now:
     def hide() -> None:  # only the page can tell that it has sold out: a hidden product still has one
         for page in pages:
             lapses.lapse_all(
-                merchant, Listing.objects.filter(source_id__startswith=page), reason=WITHDRAWN_REASON, now=now
+                merchant, Listing.objects.filter(source_id__startswith=page), reason=EndReason.MAY_BE_WITHDRAWN, now=now
             )
 
     if not is_for_sale:

@@ -9,11 +9,20 @@ from django.db import transaction
 
 from pricing.following.shops.webhook_fields import NamedProduct
 from pricing.following.shops.woocommerce import variations
-from pricing.listings import removal, shop_products, state
+from pricing.listings import ending, state
 from pricing.listings.results import KeptReason, ListingResult
-from pricing.listings.waits import early_readings, lapses, list_waits
-from pricing.listings.waits.list_waits import NO_ANSWER, NOT_ON_SALE
 from pricing.models import Listing, Merchant
+from pricing.sale_states import EndReason
+from pricing.shop_systems import shop_products
+from pricing.shop_systems.waits import early_readings, lapses, list_waits
+from pricing.shop_systems.waits.list_waits import NO_ANSWER, NOT_ON_SALE
+
+END_REASONS = {
+    KeptReason.GONE: EndReason.DELETED,
+    KeptReason.NO_PRICE: EndReason.NO_PRICE,
+    KeptReason.OUT_OF_STOCK: EndReason.SOLD_OUT,
+    KeptReason.NOT_FOLLOWED: EndReason.ONLY_WEBHOOKS,
+}
 
 
 @transaction.atomic(savepoint=False)
@@ -30,12 +39,9 @@ def record(
 
     late = {each for each, listing in listings.items() if state.has_data_after(listing, named.occurred_at)}
     ended = {each for each in system_ids - late if reasons[each] is not KeptReason.ASKING_SHOP}
-    # While the product is for sale, the wine of a removed variation may only have got another ID.
-    lapsing = ended if named.is_public and named.in_stock else ()
     ended_listings = [listings[each] for each in sorted(ended & listings.keys())]
-    removal.end_products(
-        merchant, ended_listings, reasons=reasons, lapsing=lapsing, at=named.occurred_at, attributes=attributes, now=now
-    )
+    end_reasons = {each.source_id: _as_end_reason(reasons[each.system_id], named) for each in ended_listings}
+    ending.end_each(merchant, ended_listings, end_reasons, at=named.occurred_at, attributes=attributes, now=now)
 
     if named.system_id in listings and named.system_id not in ended:
         _save_quantity(listings[named.system_id], named, is_late=named.system_id in late)
@@ -67,6 +73,12 @@ def _find_reason(named: NamedProduct, system_id: str, listing: Listing | None, *
     if not (named.in_stock or has_own_stock):
         return KeptReason.OUT_OF_STOCK
     return KeptReason.ASKING_SHOP if is_followed else KeptReason.NOT_FOLLOWED
+
+
+def _as_end_reason(reason: KeptReason, named: NamedProduct) -> EndReason:
+    if reason is KeptReason.GONE and named.is_public and named.in_stock:  # its wine may only have got another ID
+        return EndReason.VARIATION_REMOVED
+    return END_REASONS[reason]
 
 
 def _save_quantity(listing: Listing, named: NamedProduct, *, is_late: bool) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from jobs.lib.database import execute, fetch_by_index
 from pricing.constants import PRICE_CURRENCY
 from pricing.listings.identifying.same_rows import Alias, AliasSource
+from pricing.listings.state import KNOWN_PRICE
 from pricing.names import keys
 from pricing.names.details import Vintage, comparable
 from pricing.names.matching import Description, KnownWine, describe_facts
@@ -40,8 +41,8 @@ FROM pricing_winealias WHERE wine_id = ANY (%(ids)s) ORDER BY id
 """
 # Listings have their prices in the shop's currency, and offers also those that were sent by wine ID.
 LOAD_PRICES = f"""
-SELECT wine_id, currency, price::float / coalesce(pack, 1) FROM pricing_listing
-WHERE wine_id = ANY (%(ids)s) AND price IS NOT NULL AND merchant_id <> %(misread)s
+SELECT wine_id, currency, {KNOWN_PRICE}::float / coalesce(pack, 1) FROM pricing_listing
+WHERE wine_id = ANY (%(ids)s) AND {KNOWN_PRICE} IS NOT NULL AND merchant_id <> %(misread)s
 UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_anyoffer
 WHERE wine_id = ANY (%(ids)s) AND merchant_id <> %(misread)s
 """  # noqa: S608

@@ -14,6 +14,7 @@ from dataclasses import replace
 from jobs.lib.database import fetch_by_index, fetch_tuples
 from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.same_rows import is_derived
+from pricing.listings.state import KNOWN_PRICE
 from pricing.models import Merchant
 from pricing.names import matching, rewording
 from pricing.names.likeness import contradict
@@ -21,10 +22,10 @@ from pricing.names.matching import Description, KnownWine, SoughtWine
 from pricing.names.shop_names import is_producer
 
 # A merchant's files and its webhooks have different IDs for the same products, so they are not compared.
-FIND_SHOP_LISTINGS = """
-SELECT wine_id, source_id, title, producer, category, currency, price::float / coalesce(pack, 1) FROM pricing_listing
-WHERE wine_id = ANY (%(ids)s) AND merchant_id || '' = %(merchant)s AND in_file = %(in_file)s
-"""
+FIND_SHOP_LISTINGS = f"""
+SELECT wine_id, source_id, title, producer, category, currency, {KNOWN_PRICE}::float / coalesce(pack, 1)
+FROM pricing_listing WHERE wine_id = ANY (%(ids)s) AND merchant_id || '' = %(merchant)s AND in_file = %(in_file)s
+"""  # noqa: S608  (constants)
 # Vintages and sizes of one wine may have one barcode. A listing without a wine counts as a product of its own.
 FIND_SHARED_BARCODES = """
 SELECT l.gtin FROM pricing_listing l LEFT JOIN pricing_wine w ON w.id = l.wine_id

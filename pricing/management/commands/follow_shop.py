@@ -13,8 +13,9 @@ from django.urls import reverse
 from django.utils import timezone
 
 from jobs.lib.time_format import span_in_words
-from pricing.catalogues import importer, report
+from pricing.catalogues.importing import importer
 from pricing.catalogues.leases import ImportRunningError
+from pricing.catalogues.reports import report
 from pricing.constants import CURRENCIES
 from pricing.following import handler
 from pricing.following.sources import preview, selectors, services, waiting

@@ -16,10 +16,13 @@ from django.utils import timezone
 from tqdm import tqdm
 
 from pricing import labels
-from pricing.catalogues import diff, files, importer, leases, report, row_source, sheet_summaries, staging
-from pricing.catalogues.importer import Progress
-from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues import files, leases
+from pricing.catalogues.importing import diff, importer
+from pricing.catalogues.importing.importer import Progress
+from pricing.catalogues.importing.prefetcher import Prefetcher
 from pricing.catalogues.readers.options import Format
+from pricing.catalogues.reports import report, sheet_summaries
+from pricing.catalogues.rows import row_source, staging
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 from pricing.times import parse_time
 

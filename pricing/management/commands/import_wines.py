@@ -12,11 +12,11 @@ from django.urls import reverse
 from django.utils import timezone
 
 from jobs.lib.plurals import count_of
-from pricing.catalogues import wine_tables
-from pricing.catalogues.wine_table_rows import UNUSED, WINE_KINDS
 from pricing.models import Wine
 from pricing.names.well_known_wines import STARTER_FILE
 from pricing.tables.limits import UnreadableFileError
+from pricing.wine_tables import wine_tables
+from pricing.wine_tables.wine_table_rows import UNUSED, WINE_KINDS
 
 MAX_PRINTED_WINES = 10
 MAX_PRINTED_PROBLEMS = 20

@@ -1,5 +1,6 @@
 """Searches and alerts show the products that got no offer, as far as their shops show them to everybody."""
 
+from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
 from importlib import import_module
@@ -44,7 +45,7 @@ def send(*titles, at="GB", price=90, link="/p", days_ago=0):
 
 def as_followed(file):
     source = PriceSource.objects.create(address="gb", kind="feed", merchant=file.merchant, followed_at=file.as_of)
-    CatalogueFile.objects.filter(pk=file.pk).update(settings=file.settings | {"source": source.pk})
+    CatalogueFile.objects.filter(pk=file.pk).update(settings=replace(file.settings, source=source.pk))
 
 
 def record(source_id, title):

@@ -18,6 +18,7 @@ from pricing.models import ExchangeRate, HeldPrice
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.alerts.first_checks import first_check
 from tests.helpers.alerts.runs import make_run
 from tests.helpers.cast import NOW, alert, merchant, person, price, wine
@@ -103,7 +104,9 @@ def test_an_offer_that_returns_is_converted_at_the_rate_of_that_day_in_any_batch
     one = alert("60.00", currency="GBP")
     observe_price("110.00", 0)
     run_matching()
-    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + 10 * DAY, why="", now=NOW)
+    offers_services.withdraw_offers(
+        merchant=merchant(), wine_ids=[wine().pk], at=NOW + 10 * DAY, reason=EndReason.SOLD_OUT, now=NOW
+    )
     if not one_batch:
         run_matching()
     add_exchange_rate(20, "2.20", GBP="0.80")  # and now £40
@@ -116,7 +119,9 @@ def test_a_first_check_before_an_offer_ends_and_returns_has_the_time_of_the_offe
     observe_price("110.00", 0)
     run_matching()
     first_check(alert("120.00", state="pending"))
-    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + DAY, why="", now=NOW)
+    offers_services.withdraw_offers(
+        merchant=merchant(), wine_ids=[wine().pk], at=NOW + DAY, reason=EndReason.SOLD_OUT, now=NOW
+    )
     observe_price("110.00", 2)
     run_matching()
     assert Notification.objects.get().occurred_at == NOW + 2 * DAY
@@ -242,7 +247,9 @@ def test_a_price_during_a_snooze_is_emailed_when_the_snooze_ends(settings: Any) 
 
 
 def withdraw_offer(days: int) -> None:
-    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + days * DAY, why="gone", now=NOW)
+    offers_services.withdraw_offers(
+        merchant=merchant(), wine_ids=[wine().pk], at=NOW + days * DAY, reason=EndReason.DELETED, now=NOW
+    )
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ import pytest
 
 from alerts.models import Notification
 from pricing.offers.services import withdraw_offers
+from pricing.sale_states import EndReason
 from tests.helpers import soak
 from tests.helpers.alerts.person.drawing import DAY, HOUR, draw_history
 from tests.helpers.alerts.person.histories import PersonsHistory
@@ -241,7 +242,7 @@ def reduce_twelve_wines(history, frequency, *ways, target=5_000):
 
 def sell_out(history, wine_ids):
     now = history.clock.now
-    withdraw_offers(merchant=history.site.shop, wine_ids=wine_ids, at=now, why="sold out", now=now)
+    withdraw_offers(merchant=history.site.shop, wine_ids=wine_ids, at=now, reason=EndReason.SOLD_OUT, now=now)
 
 
 def list_emailed_vintages(history, *, days):

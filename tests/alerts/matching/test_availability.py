@@ -12,6 +12,7 @@ from jobs.worker.process.draining import drain
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.alerts.first_checks import first_check
 from tests.helpers.cast import NOW, alert, merchant, wine
 
@@ -26,7 +27,11 @@ def observe_price(price: str, minutes: int, *, at: str = "082") -> None:
 
 def withdraw_offer(minutes: int, *, at: str = "082") -> None:
     offers_services.withdraw_offers(
-        merchant=merchant(at, f"Merchant {at}"), wine_ids=[wine().pk], at=NOW + minutes * MINUTE, why="gone", now=NOW
+        merchant=merchant(at, f"Merchant {at}"),
+        wine_ids=[wine().pk],
+        at=NOW + minutes * MINUTE,
+        reason=EndReason.DELETED,
+        now=NOW,
     )
 
 

@@ -18,8 +18,9 @@ from alerts.models import Alert, EmailPreference, Notification
 from alerts.report import waiting
 from jobs import maintenance
 from jobs.testing import run_pending
-from pricing.catalogues import importer, leases
-from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues import leases
+from pricing.catalogues.importing import importer
+from pricing.catalogues.importing.prefetcher import Prefetcher
 from pricing.models import CatalogueFile
 from tests.helpers.alerts.market import ask, page, set_rates, shop
 from tests.helpers.alerts.receiver import answers, receiving

@@ -14,6 +14,7 @@ from jobs.worker.process.draining import drain
 from pricing.models import Merchant
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from pricing.terms import Terms
 from tests.helpers.cast import person, wine
 from tests.helpers.pages.html import Page
@@ -66,7 +67,9 @@ def sell(country, amount, *, of=None, days_ago=0, terms="", currency="", **more)
 
 def sell_out(country, *, of=None, days_ago=0, terms=""):
     at = moment(days_ago)
-    withdraw_offers(merchant=shop(country), wine_ids=[(of or wine()).pk], at=at, why="sold out", now=at, terms=terms)
+    withdraw_offers(
+        merchant=shop(country), wine_ids=[(of or wine()).pk], at=at, reason=EndReason.SOLD_OUT, now=at, terms=terms
+    )
 
 
 def ask(target=None, *, of=None, owner="alice", currency="EUR", **options):

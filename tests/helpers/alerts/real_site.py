@@ -15,6 +15,7 @@ from jobs.testing import run_job, run_pending
 from pricing.corrections.services import merge
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.alerts.simulation import create_real_alert, read_offers, take_emails
 from tests.helpers.cast import described, merchant, wine
 from tests.helpers.pricing.observed import load_rates
@@ -47,7 +48,12 @@ class RealSite:
     def send(self, change, at, *, of=None):
         wine_id, sender = (of or self.wine).pk, {"merchant": _shop(change.shop), "now": self.clock.now}
         if change.cents is None:
-            withdraw_offers(wine_ids=[wine_id], at=at, why="gone", is_lapse=change.is_lapse, **sender)
+            withdraw_offers(
+                wine_ids=[wine_id],
+                at=at,
+                reason=EndReason.NOT_CONFIRMED if change.is_lapse else EndReason.SOLD_OUT,
+                **sender,
+            )
             return
         seen = PriceObservation.of(wine_id, Decimal(change.cents) / 100, change.currency or "USD", at)
         newly_listed = [] if change.is_first_import or change.is_merged else [seen.wine_terms]

@@ -23,6 +23,7 @@ from pricing.money.conversion import Converter, CurrencyAmount, stated_price
 from pricing.money.rates import PublishedRate, Rate
 from pricing.offers.services import OfferChanges
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from pricing.shopper import OfferConditions, OfferKey
 from tests.helpers.alerts.reference import COOLDOWN
 
@@ -48,7 +49,7 @@ class SiteInMemory:
         merchant = SimpleNamespace(pk=change.shop, tax="")
         changes = OfferChanges(merchant, {wine_id: "Wine"}, {key: offer} if offer else {}, self.clock.now)
         if change.cents is None:
-            (changes.lapse if change.is_lapse else changes.withdraw)(key, at, "gone", {})
+            changes.end(key, EndReason.NOT_CONFIRMED if change.is_lapse else EndReason.SOLD_OUT, at, {})
         else:
             amount = Decimal(change.cents) / 100
             native = (amount, change.currency) if change.currency else (None, "")

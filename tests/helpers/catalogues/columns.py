@@ -21,7 +21,7 @@ def imported_by_older_release(shop, data, **kinds):
         del sheet["waits"]
         for column in sheet["columns"]:
             del column["is_clear"]
-    file.settings["chosen_columns"] = {}
+    file.settings.chosen_columns = {}
     file.save()
 
 

@@ -6,8 +6,9 @@ from typing import Any
 
 from django.db import connection
 
-from pricing.catalogues import files, importer
-from pricing.catalogues.staging import PREFIX
+from pricing.catalogues import files
+from pricing.catalogues.importing import importer
+from pricing.catalogues.rows.staging import PREFIX
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant
 from tests.helpers import cast
 from tests.helpers.cast import NOW

@@ -11,7 +11,7 @@ from pricing import labels
 from pricing.catalogues.readers.cells.packs import UNREADABLE_COUNT
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import NumberColumn, NumberStyle
 from pricing.names.bottle_sizes import COUNT_MISSING, UNIT_MISSING
 from pricing.names.listed import DIFFERENT_SIZES

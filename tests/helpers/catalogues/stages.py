@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from pricing.catalogues import staging
-from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues.importing.prefetcher import Prefetcher
+from pricing.catalogues.rows import staging
 from pricing.models import CatalogueFile
 
 

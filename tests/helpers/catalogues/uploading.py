@@ -3,7 +3,7 @@
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.utils import timezone
 
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.models import AnyOffer, CatalogueFile
 from tests.helpers.pages.forms import find_form
 from tests.helpers.pricing.admin import staff

@@ -15,7 +15,7 @@ def send(shop, *rows, day=0, head=HEAD, **how):
     defaults = {"name": f"Shop {shop}", "currency": "USD", "default_size_ml": 750}
     merchant, _ = Merchant.objects.get_or_create(pk=f"mch_{shop}", defaults=defaults)
     file = taken(merchant, csv(*rows, head=head), hours=24 * day, smallest_share=1, **how)
-    assert (file.status, file.settings["question"]) == ("done", "")
+    assert (file.status, file.settings.question) == ("done", "")
     listings = Listing.objects.filter(merchant=merchant, in_file=True)
     return {int(listing.price): listing.wine_id for listing in listings}
 

@@ -9,6 +9,7 @@ from jobs.testing import run_pending
 from jobs.worker.process.draining import drain
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.cast import NOW, alert, merchant, wine
 from winecellar.demo.report import queries
 from winecellar.demo.runner.run import verify_run
@@ -57,7 +58,7 @@ class Scenario:
     def withdraw(self, number):
         at = NOW + timedelta(minutes=self.minutes)
         shop = merchant(number, f"Merchant {number}")
-        withdraw_offers(merchant=shop, wine_ids=[self.wines[0].pk], at=at, why="gone", now=NOW)
+        withdraw_offers(merchant=shop, wine_ids=[self.wines[0].pk], at=at, reason=EndReason.DELETED, now=NOW)
 
     def emails(self):
         self.play("match report send")

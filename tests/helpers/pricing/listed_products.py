@@ -10,6 +10,7 @@ from django.utils import timezone
 from pricing.listings import recording, state
 from pricing.models import AnyOffer, Listing, Merchant, PriceSource
 from pricing.names.listed import ListedPrice, read_listing
+from pricing.sale_states import EndReason, SaleState
 from tests.helpers.cast import NOW
 
 MONTROSE = "Ch. Montrose 2016 75cl"
@@ -58,6 +59,8 @@ def stored(price=30, title=MONTROSE, *, id_="1", minutes=0, details=None, **colu
         "matched_by": "name" if columns.get("wine") or columns.get("wine_id") else "",
         **state.detail_values(read),
     }
+    if price is None:
+        values |= {"state": SaleState.OUT_OF_STOCK, "reason": EndReason.SOLD_OUT, "state_since": NOW}
     return Listing(**(values | columns))
 
 
@@ -88,7 +91,7 @@ def follow(merchant, kind=PriceSource.Kind.WOOCOMMERCE, **columns):
 def describe_offer(offer):
     """Returns the price that the merchant asks, LAPSED or SOLD_OUT."""
     if offer.withdrawn_at:
-        return LAPSED if offer.withdrawn_at == offer.lapsed_at else SOLD_OUT
+        return LAPSED if offer.state == SaleState.UNCONFIRMED else SOLD_OUT
     return offer.case_price or offer.native_price or offer.price_usd
 
 

@@ -15,6 +15,7 @@ from pricing.listings.identifying.wines import describe
 from pricing.models import Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.alerts.market import CURRENCIES, moment, plain, shop
 from tests.helpers.cast import person
 
@@ -60,7 +61,13 @@ def send_list(prices, *, at="GB"):
 
 
 def end_offer(wine, *, at="GB", is_lapse=False):
-    withdraw_offers(merchant=shop(at), wine_ids=[wine.pk], at=moment(0), why="", now=moment(0), is_lapse=is_lapse)
+    withdraw_offers(
+        merchant=shop(at),
+        wine_ids=[wine.pk],
+        at=moment(0),
+        reason=EndReason.NOT_CONFIRMED if is_lapse else EndReason.SOLD_OUT,
+        now=moment(0),
+    )
 
 
 def watch(text="", target=None, *, owner="alice", currency="GBP", filters=None, **options):

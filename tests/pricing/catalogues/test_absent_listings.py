@@ -4,7 +4,9 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.catalogues import importer, leases, report
+from pricing.catalogues import leases
+from pricing.catalogues.importing import importer
+from pricing.catalogues.reports import report
 from pricing.listings import recording
 from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark, CatalogueSettings, Listing
 from pricing.names.listed import ListedPrice, read_listing
@@ -95,7 +97,7 @@ def test_the_price_of_a_webhook_listing_replaces_that_of_an_absent_one(merchant,
 @pytest.mark.slow
 def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
     file = taken(merchant, csv(row(1, 18), *map(row, range(2, 7))), hours=24, absent="withdraw")
-    assert file.shrunken
+    assert file.coverage == "unsure"
     assert counts(file) == {"changed": 1, "unchanged": 5, "absent": 4}
     assert (len(prices()), file.lapsed) == (6, 4)
     assert "lacks many rows" in report.notes(file)[0]
@@ -106,15 +108,15 @@ def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
 def test_a_person_can_accept_a_size_on_its_first_day(merchant, before):
     small = csv(*map(row, range(1, 7)))
     first = taken(merchant, small, hours=24, absent="withdraw")
-    assert taken(merchant, small, hours=25).shrunken
+    assert taken(merchant, small, hours=25).coverage != "whole"
     assert importer.accept_size(file_id=first.pk)
-    assert taken(merchant, small, hours=26).is_complete
+    assert taken(merchant, small, hours=26).coverage == "whole"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("rows", "shrunken"), [(8, False), (7, True)])
-def test_a_file_is_shrunken_below_a_share_of_the_last_complete_one(merchant, before, rows, shrunken):
-    assert taken(merchant, csv(*map(row, range(1, rows + 1))), hours=24, smallest_share=80).shrunken is shrunken
+@pytest.mark.parametrize(("rows", "coverage"), [(8, "whole"), (7, "unsure")])
+def test_a_file_is_shrunken_below_a_share_of_the_last_complete_one(merchant, before, rows, coverage):
+    assert taken(merchant, csv(*map(row, range(1, rows + 1))), hours=24, smallest_share=80).coverage == coverage
 
 
 @pytest.mark.slow
@@ -132,7 +134,7 @@ def test_a_file_that_was_cut_off_is_refused(merchant, before):
 def test_the_setting_take_broken_imports_the_rows_before_the_error(merchant, before):
     whole = csv(*(row(n, 18) for n in range(1, 11)))
     file = taken(merchant, whole[:-8], hours=24, absent="withdraw", take_broken=True)
-    assert (file.status, file.broken, counts(file)) == ("done", True, {"changed": 9})
+    assert (file.status, file.coverage, counts(file)) == ("done", "damaged", {"changed": 9})
     assert "no offers were marked as out of stock" in report.notes(file)[0]
     assert len(prices()) == 10
     assert not importer.accept_size(file_id=file.pk)
@@ -180,7 +182,7 @@ def test_a_row_without_id_and_name_may_be_any_absent_listing_so_they_only_lapse(
 def test_an_older_file_only_enters_the_history(merchant, before):
     data = csv(row(1, 18), *map(row, range(2, 9)))
     file = taken(merchant, data, hours=-24, absent="withdraw")
-    assert (file.late, counts(file)) == (True, {"stale": 1, "unchanged": 7})
+    assert (file.coverage, counts(file)) == ("late", {"stale": 1, "unchanged": 7})
     assert len(prices()) == 10
     assert prices()["wn_1"] == "20.00"
     assert published()[-1]["type"] == "wine.late_price_observed"
@@ -208,8 +210,8 @@ def test_an_older_file_does_not_change_the_next_comparison(merchant, before):
 
 @pytest.mark.slow
 def test_a_server_crash_between_chunks_loses_no_absent_listing(merchant, settings):
-    from pricing.catalogues import staging
-    from pricing.catalogues.prefetcher import Prefetcher
+    from pricing.catalogues.importing.prefetcher import Prefetcher
+    from pricing.catalogues.rows import staging
 
     settings.CATALOGUE_CHUNK = 2
     shelf(9)

@@ -7,7 +7,7 @@ from django.urls import reverse
 
 from jobs.testing import run_job
 from pricing import labels
-from pricing.catalogues.open_questions import find_open_questions
+from pricing.catalogues.answers.open_questions import find_open_questions
 from pricing.catalogues.readers.building import builder
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
@@ -168,7 +168,7 @@ def test_an_upgrade_moves_the_marks_out_of_the_columns_and_no_case_is_divided_me
     stored = CatalogueSettings.objects.get()
     assert stored.chosen_columns == {"": {"wine": "title"}, "March": {"price": "bottle_price"}, "Notes": None}
     assert stored.sheet_answers == {"": NO_ANSWER, "March": {"unit": "bottle", "is_absent": True}}
-    assert CatalogueFile.objects.latest("pk").settings["sheet_answers"] == stored.sheet_answers
+    assert CatalogueFile.objects.latest("pk").settings.sheet_answers == stored.sheet_answers
     assert (taken(shop, PACKS, hours=2).status, prices()) == ("done", [14])
 
 

@@ -5,7 +5,7 @@ from itertools import count
 import pytest
 from django.utils import timezone
 
-from pricing.catalogues import report
+from pricing.catalogues.reports import report
 from pricing.feeds import credentials
 from pricing.models import Arrival, CatalogueFile, Listing, Merchant, Wine
 from pricing.names.listed import read_listing
@@ -226,7 +226,7 @@ def test_a_listing_that_is_stored_with_its_year_of_release_gets_its_vintage(monk
     row = f"1;{MONTHELIE} (2024 release);2016;40"
     with monkeypatch.context() as as_before:
         as_before.setattr("pricing.names.listed.has_year_only_in_remarks", lambda _: False)
-        as_before.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 8)
+        as_before.setattr("pricing.catalogues.rows.row_interpreter.READER_VERSION", 8)
         misread = send("a", row, head=HEAD)[40]
     create_alert(misread, "35.00")
     right = send("a", row, head=HEAD, day=1)[40]

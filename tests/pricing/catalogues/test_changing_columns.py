@@ -7,8 +7,8 @@ from django.urls import reverse
 
 from alerts import services
 from alerts.models import Alert
-from pricing.catalogues import report
-from pricing.catalogues.open_questions import find_open_questions, find_remedy
+from pricing.catalogues.answers.open_questions import find_open_questions, find_remedy
+from pricing.catalogues.reports import report
 from pricing.models import (
     IN_CATALOGUE,
     AnyOffer,

@@ -7,7 +7,7 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.urls import reverse
 
-from pricing.catalogues import report
+from pricing.catalogues.reports import report
 from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND, COLUMNS_CHANGED_MEANWHILE
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Wine
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
@@ -40,7 +40,7 @@ def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant
     client.post(address, guess | {"sheet0-column_4": "bottle_price"})
     assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
     assert prices() == {"wn_1": "20.00"}
-    assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings["file"]
+    assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings.file
     assert prices() == {"wn_1": "21.00"}
     client.post(address, guess | {"sheet0-unit": "case"})  # an older file's page corrects the newest list
     go_on(CatalogueFile.objects.latest("pk"), hours=24)

@@ -5,7 +5,7 @@ import re
 import pytest
 from django.conf import settings
 
-from pricing.catalogues.importer import MAX_ROWS_OF_NAME
+from pricing.catalogues.importing.importer import MAX_ROWS_OF_NAME
 from pricing.catalogues.readers.building.unclear_cases import MAX_FEW_CASES, ROWS_PER_CASE
 from pricing.catalogues.readers.cells.availability import AVAILABLE_WORDS, UNAVAILABLE_WORDS
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS

@@ -7,8 +7,9 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing import labels
-from pricing.catalogues import column_choices, report
+from pricing.catalogues.answers import column_choices
 from pricing.catalogues.readers.report import examples
+from pricing.catalogues.reports import report
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
 from tests.helpers.catalogues.columns import RIGHTS, open_choice, table
 from tests.helpers.catalogues.importing import csv, go_on, taken
@@ -220,4 +221,4 @@ def test_the_merchants_own_tax_setting_chooses_the_gross_price(shop):
     Merchant.objects.update(tax="included")
     file = taken(shop, csv("Marten Rioja,2018,25,30", head="Wine,Vintage,Unit Price,Unit Price Incl. VAT"))
     assert AnyOffer.objects.get().price_usd == 30
-    assert "merchant_tax" not in file.settings["file"]  # row_source.py passes it separately
+    assert "merchant_tax" not in file.settings.file  # row_source.py passes it separately

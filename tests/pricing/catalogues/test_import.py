@@ -4,7 +4,8 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.catalogues import importer, report
+from pricing.catalogues.importing import importer
+from pricing.catalogues.reports import report
 from pricing.listings import recording
 from pricing.listings import services as listings_services
 from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark, HeldPrice, Listing, Wine

@@ -11,8 +11,10 @@ from django.utils import timezone
 
 from jobs.errors import LeaseLostError
 from jobs.models import Delivery
-from pricing.catalogues import importer, leases, staging
-from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues import leases
+from pricing.catalogues.importing import importer
+from pricing.catalogues.importing.prefetcher import Prefetcher
+from pricing.catalogues.rows import staging
 from pricing.listings import recording
 from pricing.models import AnyOffer, CatalogueFile, CatalogueRemark
 from pricing.names.listed import ListedPrice, read_listing

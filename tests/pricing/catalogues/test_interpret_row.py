@@ -7,7 +7,7 @@ import pytest
 from pricing.catalogues.readers.cells.availability import UnclearAvailabilityError, is_available
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import NumberStyle
 from pricing.names.bottle_sizes import Packing
 from pricing.names.details import Vintage

@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from pricing.catalogues import row_interpreter
 from pricing.catalogues.readers.columns import guesses
+from pricing.catalogues.rows import row_interpreter
 from pricing.listings import services
 from pricing.models import Listing, PriceHistory, Wine
 from pricing.tables.columns import Column

@@ -25,8 +25,8 @@ def ignoring_packs():
     """Reads lists like a release that takes no size from the column for the pack."""
     with (
         patch.object(BottleColumns, "_combine_cells", lambda *_: Bottles()),
-        patch("pricing.catalogues.row_interpreter.READER_VERSION", 9),
-        patch("pricing.catalogues.importer.READER_VERSION", 9),
+        patch("pricing.catalogues.rows.row_interpreter.READER_VERSION", 9),
+        patch("pricing.catalogues.importing.importer.READER_VERSION", 9),
     ):
         yield
 
@@ -37,8 +37,8 @@ def guessing():
     with (
         patch.object(CaseRows, "check", lambda _, row, *__, **___: row),
         patch.object(ColumnUnits, "find", lambda *_: "cl"),
-        patch("pricing.catalogues.row_interpreter.READER_VERSION", 10),
-        patch("pricing.catalogues.importer.READER_VERSION", 10),
+        patch("pricing.catalogues.rows.row_interpreter.READER_VERSION", 10),
+        patch("pricing.catalogues.importing.importer.READER_VERSION", 10),
     ):
         yield
 

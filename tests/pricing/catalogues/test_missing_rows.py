@@ -1,5 +1,6 @@
 """Wines that have left a merchant's files stop counting, and those that it sends in other ways do not."""
 
+from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
 from importlib import import_module
@@ -14,10 +15,12 @@ from django.utils import timezone
 
 from jobs.lib.database import execute
 from jobs.testing import run_job, run_pending
-from pricing.catalogues import importer, report, row_source
-from pricing.catalogues.completeness import SAMPLE_SIZE, ListOutline, is_new_size
-from pricing.catalogues.open_questions import find_open_questions, find_remedy
-from pricing.models import AnyOffer, CatalogueSettings, Listing, MissingRow, PriceSource, Wine
+from pricing.catalogues.answers.open_questions import find_open_questions, find_remedy
+from pricing.catalogues.importing import importer
+from pricing.catalogues.reports import report
+from pricing.catalogues.rows import row_source
+from pricing.file_coverage import SAMPLE_SIZE, ListOutline, is_new_size
+from pricing.models import AnyOffer, CatalogueSettings, Listing, PriceSource, Wine
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers import cast
@@ -77,7 +80,7 @@ def sold_out():
 
 
 def pass_time(hours):
-    with mock.patch("pricing.catalogues.missing_rows.timezone", now=lambda: at(hours)):
+    with mock.patch("pricing.catalogues.missing.missing_rows.timezone", now=lambda: at(hours)):
         run_job("missing-wines")
 
 
@@ -139,7 +142,7 @@ def test_a_followed_list_with_a_row_that_may_be_any_product_makes_no_exception(m
 
     def read_list(day, *rows):
         file = received(merchant, csv(*map(row, NINE), *rows), hours=24 * day)
-        file.settings = row_source.snapshot_settings(CatalogueSettings.objects.get()) | {"source": source.pk}
+        file.settings = replace(row_source.snapshot_settings(CatalogueSettings.objects.get()), source=source.pk)
         file.save()
         go_on(file, hours=24 * day)
         return gone(), sold_out()
@@ -278,7 +281,7 @@ def test_a_list_with_new_ids_is_whole_when_it_comes_again(send):
     send(0, ALL)
     send(1, [], *(row(n, id=f"new-{n}") for n in ALL))
     file = send(2, [], *(row(n, id=f"new-{n}") for n in NINE))
-    assert (file.is_complete, gone(), questions()) == (True, [10], [])
+    assert (file.coverage, gone(), questions()) == ("whole", [10], [])
 
 
 @pytest.mark.slow
@@ -295,7 +298,7 @@ def test_a_part_of_the_usual_size_is_refused_if_it_has_lost_its_prices(send):
 def test_a_file_of_changes_ends_nothing(send):
     send(0, ALL)
     file = send(1, [], row(1, 18), row(2, "sold out"))
-    assert (file.is_part, gone(), questions()) == (True, [2], [])
+    assert (file.coverage, gone(), questions()) == ("part", [2], [])
 
 
 @pytest.mark.slow
@@ -398,14 +401,15 @@ def test_a_wine_with_a_new_id_stays_and_never_falls_back_to_its_old_row(send):
 def test_an_upgrade_ends_the_offers_that_a_report_has_warned_of(send):
     send(0, ALL)
     send(1, range(1, 9), absent="keep")
-    MissingRow.objects.filter(source_id="sku-10").update(lapses_at=at(24 * 31))
+    warned = "INSERT INTO pricing_missingrow (merchant_id, source_id, since, lapses_at) VALUES (%s, 'sku-10', %s, %s)"
+    execute(warned, [cast.merchant().pk, at(24), at(24 * 31)])
     CatalogueSettings.objects.update(absent="lapse")
     call_command("run_job", "unsupported-offers")
     assert (gone(), Listing.objects.get(source_id="sku-10").price) == ([10], None)
 
 
 def upgrade():
-    MissingRow.objects.all().delete()
+    Listing.objects.update(missing_since=None)
     CatalogueSettings.objects.update(may_have_old_default=True)
     execute(import_module("pricing.migrations.0074_sixth_release").KEEP_CHOICES)
     call_command("run_job", "missing-rows")

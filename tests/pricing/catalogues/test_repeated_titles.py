@@ -4,7 +4,7 @@ from unittest import mock
 
 import pytest
 
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.listings.identifying import shop_listings
 from pricing.models import Listing
 from pricing.names import likeness, matching

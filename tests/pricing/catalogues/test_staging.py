@@ -7,11 +7,11 @@ from django.db import connection
 from hypothesis import given
 from hypothesis import strategies as st
 
-from pricing.catalogues import staging
-from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues.importing.prefetcher import Prefetcher
 from pricing.catalogues.readers.building import duplicates
 from pricing.catalogues.readers.building.duplicates import DigestMap
 from pricing.catalogues.readers.rows import RawRow
+from pricing.catalogues.rows import staging
 
 # What CSV quotes, what COPY's other form escapes, what ends COPY's input, what would be NULL in either.
 TRAPS = (

@@ -223,8 +223,8 @@ def test_the_first_list_after_an_upgrade_checks_an_unchanged_original_case(monke
     merchant = Merchant.objects.create(pk="mch_a", name="a", currency="USD", default_size_ml=750)
     data = GOOGLE.format(title=IN_CASE, pack="").encode()
     with monkeypatch.context() as earlier:
-        earlier.setattr("pricing.catalogues.row_interpreter.READER_VERSION", 12)
-        earlier.setattr("pricing.catalogues.row_recorder.asks_about_cases", lambda file: True)
+        earlier.setattr("pricing.catalogues.rows.row_interpreter.READER_VERSION", 12)
+        earlier.setattr("pricing.catalogues.importing.row_recorder.asks_about_cases", lambda file: True)
         taken(merchant, data)
     assert offers() == {"case_6": 100}
     assert (taken(merchant, data, hours=1).unmatched, offers()) == (1, {})

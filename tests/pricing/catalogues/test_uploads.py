@@ -15,7 +15,9 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.testing import run_pending
-from pricing.catalogues import files, importer, leases, scheduled_jobs, staging
+from pricing.catalogues import files, leases, scheduled_jobs
+from pricing.catalogues.importing import importer
+from pricing.catalogues.rows import staging
 from pricing.feeds import credentials
 from pricing.feeds.views.catalogues import FILE_MEDIA_TYPES
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Listing
@@ -407,7 +409,7 @@ def test_a_file_that_is_not_queued_delays_no_other(merchant):
 
 @pytest.mark.slow
 def test_the_command_continues_an_interrupted_import(merchant, stock, settings):
-    from pricing.catalogues.prefetcher import Prefetcher
+    from pricing.catalogues.importing.prefetcher import Prefetcher
 
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(6)

@@ -19,6 +19,7 @@ from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import AnyOffer, Merchant, PriceSource, ShopRhythm
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers.cast import alert, merchant, person, wine
 from tests.helpers.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
@@ -35,7 +36,7 @@ def send(price, *, by=None, days_ago=0):
 
 def lapse():
     now = timezone.now()
-    lapse_offers(merchant=merchant(), wine_ids=[wine().pk], seen_before=now, why="", now=now)
+    lapse_offers(merchant=merchant(), wine_ids=[wine().pk], seen_before=now, reason=EndReason.MERCHANT_SILENT, now=now)
     run_pending()
 
 
@@ -106,7 +107,13 @@ def test_a_wine_is_back_in_stock_only_if_we_saw_it_sold_out(has_sold_out, price,
     older_alert(None, kind="back", state="fired")
     lapse()
     if has_sold_out:
-        withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=timezone.now() - DAY, why="", now=timezone.now())
+        withdraw_offers(
+            merchant=merchant(),
+            wine_ids=[wine().pk],
+            at=timezone.now() - DAY,
+            reason=EndReason.SOLD_OUT,
+            now=timezone.now(),
+        )
     send(price)
     assert len(emails()) == count
 

@@ -15,6 +15,7 @@ from pricing.history import daily_store
 from pricing.history.chart import lowest_step
 from pricing.models import DailyPrice
 from pricing.offers import services as offers_services
+from pricing.sale_states import EndReason
 from tests.helpers.cast import NOW, merchant, price, wine
 from tests.helpers.pricing.observed import received
 
@@ -39,7 +40,7 @@ def some_days() -> None:
     price("170.00", at=other, minutes=3 * DAY)
     price("20.00", of=wine("9"), minutes=DAY)
     at = NOW + timedelta(days=4)
-    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=at, why="sold out", now=at)
+    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=at, reason=EndReason.SOLD_OUT, now=at)
     run_pending("price-history", "analytics-rollup")
 
 

@@ -23,6 +23,7 @@ from pricing.models import Availability, PriceHistory, Wine
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers import databases, rows_read
 from tests.helpers.cast import NOW, merchant, price, wine
 from tests.helpers.pricing.observed import seen
@@ -180,7 +181,9 @@ def test_a_rebuild_drops_its_copy_of_the_log_even_if_it_fails(fails: bool) -> No
 def test_a_rebuild_includes_availability() -> None:
     minute = timedelta(minutes=1)
     three_prices()
-    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + 5 * minute, why="gone", now=NOW)
+    offers_services.withdraw_offers(
+        merchant=merchant(), wine_ids=[wine().pk], at=NOW + 5 * minute, reason=EndReason.DELETED, now=NOW
+    )
     record_observations(
         merchant=merchant(), observations=[seen("150.00", NOW + 9 * minute)], attributes={}, now=NOW + 9 * minute
     )

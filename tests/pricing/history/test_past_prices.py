@@ -10,6 +10,7 @@ from pricing.history.past_prices import USUAL_PERIOD
 from pricing.history.recent_prices import load_histories
 from pricing.models import Availability
 from pricing.offers.services import withdraw_offers
+from pricing.sale_states import EndReason
 from tests.helpers.alerts.market import moment, sell, shop
 from tests.helpers.cast import wine
 from tests.helpers.lines_run import count_lines_run
@@ -66,7 +67,7 @@ def test_the_stored_history_has_the_old_low_and_knows_a_lapse(is_marked):
         sell("US", amount, days_ago=days)
     sell("GB", 52, days_ago=150, currency="USD")
     at = moment(80)
-    withdraw_offers(merchant=shop("US"), wine_ids=[wine().pk], at=at, why="unread", now=at, is_lapse=True)
+    withdraw_offers(merchant=shop("US"), wine_ids=[wine().pk], at=at, reason=EndReason.NOT_CONFIRMED, now=at)
     sell("US", 40, days_ago=2)
     run_pending("price-history")
     assert Availability.objects.filter(is_lapse=True).update(is_lapse=is_marked) == 1

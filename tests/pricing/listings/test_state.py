@@ -5,6 +5,7 @@ from copy import copy
 import pytest
 
 from pricing.listings import state
+from pricing.sale_states import EndReason
 from tests.helpers.pricing.listed_products import MONTROSE, PALMER, at, case, sent, stored
 
 UNCLEAR = "Ch. Montrose 2016 OWC"
@@ -43,17 +44,17 @@ def test_a_price_replaces_all_but_newer_data(listing, price):
 
 
 @pytest.mark.parametrize(
-    ("listing", "price", "had_price"),
+    ("listing", "price", "has_ended"),
     [
         case("older data", stored(minutes=4), None, True),
         case("data of the same time", stored(minutes=5), None, True),
         case("newer data", stored(minutes=6), 30, False),
-        case("no data yet", stored(None, minutes=None), None, False),
+        case("no data yet", stored(None, minutes=None), None, True),
     ],
 )
-def test_a_removal_replaces_all_but_newer_data(listing, price, had_price):
+def test_a_removal_replaces_all_but_newer_data(listing, price, has_ended):
     removed = copy(listing)
-    assert (state.remove_price(removed, at(5)), removed.price) == (had_price, price)
+    assert (state.end(removed, EndReason.DELETED, at=at(5), now=at(9)), removed.price) == (has_ended, price)
 
 
 @pytest.mark.parametrize(

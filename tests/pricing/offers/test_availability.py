@@ -14,6 +14,7 @@ from pricing.offers import services as offers_services
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceVerdict
+from pricing.sale_states import EndReason
 from pricing.shopper import Shopper
 from tests.helpers import cast
 from tests.helpers.cast import NOW
@@ -25,12 +26,12 @@ pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)
 
 
-def withdraw(merchant, *wine_ids, hours=1.0, why="deleted"):
+def withdraw(merchant, *wine_ids, hours=1.0):
     return offers_services.withdraw_offers(
         merchant=merchant,
         wine_ids=wine_ids or ["wn_4417"],
         at=NOW + hours * HOUR,
-        why=why,
+        reason=EndReason.DELETED,
         now=NOW + 24 * HOUR,
         attributes={"request_id": "r"},
     )
@@ -71,7 +72,7 @@ def test_a_withdrawal_ends_the_offer_and_publishes_an_event(merchant, wine):
         "merchant_id": merchant.pk,
         "price_usd": offer.price_usd,
         "currency": "USD",
-        "why": "deleted",
+        "why": "gone",
     }
 
 

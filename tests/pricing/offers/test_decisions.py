@@ -10,6 +10,7 @@ from pricing.models import Merchant
 from pricing.offers.services import decide_observations
 from pricing.offers.store import LockedOffers
 from pricing.price_rules import OfferState
+from pricing.sale_states import EndReason, SaleState
 from pricing.times import format_time
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.observed import seen
@@ -18,8 +19,8 @@ HOUR = timedelta(hours=1)
 WINE = "wn_4417"
 EARLIER = NOW - HOUR
 ON_SALE = OfferState(price_usd=Decimal(40), occurred_at=EARLIER, seen_at=EARLIER, event_id="evt_1", updated_at=EARLIER)
-SOLD_OUT = replace(ON_SALE, withdrawn_at=EARLIER)
-LAPSED = replace(SOLD_OUT, lapsed_at=EARLIER)
+SOLD_OUT = replace(ON_SALE, state=SaleState.OUT_OF_STOCK, reason=EndReason.SOLD_OUT, withdrawn_at=EARLIER)
+LAPSED = replace(SOLD_OUT, state=SaleState.UNCONFIRMED, reason=EndReason.MISSING, lapsed_at=EARLIER)
 
 
 def decide(*observations, offer=None, tax=""):

@@ -12,6 +12,7 @@ from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import lapse_offers, record_observations
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from pricing.shopper import Shopper
 from tests.helpers.cast import NOW
 from tests.helpers.pricing.observed import as_an_older_release, published, seen
@@ -57,7 +58,14 @@ def test_only_the_changes_of_several_offers_are_marked_for_one_report(merchant, 
 )
 def test_offers_lapse_if_they_were_last_confirmed_before_a_time(merchant, wine, hours, terms, left):
     record(merchant, bottle("40"), in_case("36"))
-    lapse_offers(merchant=merchant, wine_ids=[wine.pk], seen_before=NOW + hours * HOUR, why="", now=NOW, terms=terms)
+    lapse_offers(
+        merchant=merchant,
+        wine_ids=[wine.pk],
+        seen_before=NOW + hours * HOUR,
+        reason=EndReason.MERCHANT_SILENT,
+        now=NOW,
+        terms=terms,
+    )
     assert sorted(AnyOffer.objects.filter(withdrawn_at=None).values_list("terms", flat=True)) == left
 
 

@@ -12,6 +12,7 @@ from jobs.worker.process.draining import drain
 from pricing.models import Wine
 from pricing.names.display_names import with_producer
 from pricing.offers import services as offers
+from pricing.sale_states import EndReason
 from tests.helpers.cast import NOW, alert, described, merchant, price, wine
 from tests.helpers.cellars.cast import bottle
 from tests.helpers.pages.cellar import asked, offered, project, refresh_price_drops
@@ -154,5 +155,7 @@ def test_events_name_such_a_wine_without_a_suffix() -> None:
     wine(name="Les Clos", **NOTHING)
     with transaction.atomic():
         offers.record_observations(merchant=merchant(), observations=[seen("20.00")], attributes={}, now=NOW)
-    offers.withdraw_offers(merchant=merchant(), wine_ids=[Wine.objects.get().pk], at=NOW, why="gone", now=NOW)
+    offers.withdraw_offers(
+        merchant=merchant(), wine_ids=[Wine.objects.get().pk], at=NOW, reason=EndReason.DELETED, now=NOW
+    )
     assert [message["body"]["wine_name"] for message in published()] == ["Les Clos", "Les Clos"]

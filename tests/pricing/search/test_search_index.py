@@ -16,6 +16,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.testing import run_pending
 from pricing.models import SearchWord, Wine, WineAlias, WineDocument
 from pricing.offers import services as offers_services
+from pricing.sale_states import EndReason
 from pricing.search import index as search_index
 from pricing.search import keywords, spelling
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE
@@ -65,7 +66,7 @@ def test_documents_have_the_current_offers_in_any_order_of_messages() -> None:
     assert documents() == [("wn_4417", 2, "150.00")]
     for number, left in (("2", [("wn_4417", 1, "189.00")]), ("082", [("wn_4417", 0, "None")])):
         offers_services.withdraw_offers(
-            merchant=merchant(number), wine_ids=["wn_4417"], at=timezone.now(), why="gone", now=NOW
+            merchant=merchant(number), wine_ids=["wn_4417"], at=timezone.now(), reason=EndReason.DELETED, now=NOW
         )
         run_pending("search-index")
         assert documents() == left

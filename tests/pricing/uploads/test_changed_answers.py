@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job, run_pending
 from pricing import labels as pricing_labels
-from pricing.catalogues import importer
+from pricing.catalogues.importing import importer
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, HeldPrice, Merchant, PriceHistory, Wine
 from pricing.uploads import labels
 from tests.helpers import cast

@@ -3,7 +3,7 @@
 import pytest
 from django.utils import timezone
 
-from pricing.catalogues import changes
+from pricing.catalogues.reports import changes
 from pricing.freshness import lapses
 from pricing.models import CatalogueFile, Merchant
 from pricing.uploads import labels

@@ -17,7 +17,7 @@ from jobs.queue import months
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
-from pricing.catalogues import staging
+from pricing.catalogues.rows import staging
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts
 from pricing.following.pasted.checks import read_page

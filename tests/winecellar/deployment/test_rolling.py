@@ -253,7 +253,10 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
 
 
 ADDED_COLUMNS = (
+    *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
     "has_only_wines of pricing_cataloguesettings",
+    "coverage of pricing_cataloguefile",
+    *(f"{column} of pricing_listing" for column in ("is_sent_apart", "last_price", "reason", "state", "state_since")),
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
     "system_id of pricing_sitemappage",
 )
@@ -301,7 +304,7 @@ from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from jobs.testing import run_pending
 from pricing.models import Merchant, Wine
-from pricing.offers.services import record_observations, withdraw_offers
+from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from winecellar.accounts.models import User
 
@@ -317,7 +320,8 @@ def watch():
 
 def sell_out():
     now, shop = timezone.now(), Merchant.objects.get(pk="mch_cave_lormeau")
-    withdraw_offers(merchant=shop, wine_ids=WINES, at=now, why="sold out", now=now)
+    withdrawals = [PriceObservation(wine_id, None, now, withdrawn=True) for wine_id in WINES]
+    record_observations(merchant=shop, observations=withdrawals, attributes={}, now=now)
 
 def send(price):
     now, shop = timezone.now(), Merchant.objects.get(pk="mch_cave_lormeau")

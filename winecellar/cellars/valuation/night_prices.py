@@ -55,16 +55,16 @@ WITH rate AS MATERIALIZED (
     FROM cellars_bottle b JOIN cellar c ON c.id = b.cellar_id
     WHERE b.wine_id > %(after)s AND b.wine_id <= %(last)s AND b.quantity > 0
 ), needed AS MATERIALIZED (
-    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, occurred_at, withdrawn_at,
+    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, state, occurred_at, withdrawn_at,
            price_usd, native_price, native_currency
     FROM {SHOP_OFFERS} o
     WHERE wine_id > %(after)s AND wine_id <= %(last)s AND wine_id IN (SELECT wine_id FROM shopper)
 ), price AS (
-    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, price_usd, native_price, native_currency,
+    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, state, price_usd, native_price, native_currency,
            CASE WHEN withdrawn_at <= %(slot)s THEN withdrawn_at END AS ended_at, occurred_at AS offered_at
     FROM needed WHERE occurred_at <= %(slot)s
     UNION ALL
-    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, past.*, NULL, '-infinity'
+    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, state, past.*, NULL, '-infinity'
     FROM needed o CROSS JOIN LATERAL (
         SELECT h.price_usd, h.native_price, h.native_currency FROM pricing_pricehistory h
         WHERE h.wine_id = o.wine_id AND h.merchant_id = o.merchant_id AND h.terms = o.terms AND NOT h.late
@@ -73,17 +73,18 @@ WITH rate AS MATERIALIZED (
     ) past
     WHERE o.occurred_at > %(slot)s
 ), offer AS (
-    SELECT wine_id, merchant_id, is_untaxed, delivers_to, lapsed_at,
+    SELECT wine_id, merchant_id, is_untaxed, delivers_to,
+           CASE WHEN price.ended_at IS NULL THEN is_lapse ELSE state = 'unconfirmed' END AS is_unconfirmed,
            coalesce(round(native_price / per_usd, 8), price_usd) AS usd, coalesce(currency, 'USD') AS currency,
            coalesce(price.ended_at, availability.ended_at) AS ended_at
     FROM price LEFT JOIN rate ON currency = native_currency LEFT JOIN LATERAL (
-        SELECT CASE WHEN a.price_usd IS NULL THEN a.observed_at END AS ended_at FROM pricing_availability a
+        SELECT CASE WHEN a.price_usd IS NULL THEN a.observed_at END AS ended_at, is_lapse FROM pricing_availability a
         WHERE a.wine_id = price.wine_id AND a.merchant_id = price.merchant_id AND a.terms = price.terms
           AND price.ended_at IS NULL AND a.observed_at BETWEEN price.offered_at AND %(slot)s
         ORDER BY a.observed_at DESC, a.id DESC LIMIT 1
     ) availability ON true
 ), lapse AS (
-    SELECT wine_id, array_agg(merchant_id) AS merchant_ids FROM offer WHERE ended_at = lapsed_at GROUP BY wine_id
+    SELECT wine_id, array_agg(merchant_id) AS merchant_ids FROM offer WHERE is_unconfirmed GROUP BY wine_id
 ), best AS (
     SELECT DISTINCT ON (wine_id, shopper.country, includes_untaxed)
            wine_id, shopper.country, includes_untaxed, size_ml, usd, currency, ended_at::date AS last_seen_on,

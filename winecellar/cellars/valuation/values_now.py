@@ -28,7 +28,7 @@ from winecellar.cellars.value_sources import Source
 PRICE_OF_WINE = f"""
 SELECT (SELECT size_ml FROM pricing_wine WHERE id = b.wine_id), usd, amount, currency, merchant_id,
        (ended_at AT TIME ZONE 'UTC')::date AS last_seen_on,
-       ARRAY(SELECT merchant_id FROM pricing_anyoffer WHERE wine_id = b.wine_id AND withdrawn_at = lapsed_at)
+       ARRAY(SELECT merchant_id FROM pricing_anyoffer WHERE wine_id = b.wine_id AND state = 'unconfirmed')
        AS lapsed_merchant_ids
 FROM (
     SELECT coalesce(round(native_price / (rates ->> native_currency)::numeric, {EXACT_DECIMALS}), price_usd) AS usd,

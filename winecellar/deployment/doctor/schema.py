@@ -24,10 +24,10 @@ TRIGGERS = {
 }
 # Columns that no model has.
 KEPT_COLUMNS = {
-    # The SQL of pricing/catalogues/diff.py and pricing/listings/identifying/known_wines.py reads them.
+    # The SQL of pricing/catalogues/importing/diff.py and pricing/listings/identifying/known_wines.py reads them.
     "pricing_wine": {"names", "words"},
     # Remove after 0.16.0, with the columns: 0.15.0 reads them.
-    "pricing_cataloguefile": {"lapsing", "lapsing_listings"},
+    "pricing_cataloguefile": {"lapsing", "lapsing_listings", "shrunken", "broken", "late"},
     "pricing_listing": {"is_pair_assumed", "entered_price", "discounted_price"},
     "pricing_listwait": {
         "discounted_price",

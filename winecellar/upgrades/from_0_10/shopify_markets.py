@@ -2,8 +2,8 @@
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.listings.waits import early_readings
 from pricing.models import Merchant, PriceSource, SigningSecret
+from pricing.shop_systems.waits import early_readings
 
 
 def check_shops(run: Run) -> None:

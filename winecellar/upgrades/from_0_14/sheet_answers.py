@@ -29,7 +29,7 @@ def _convert_files(merchant_id: str) -> None:
     files = CatalogueFile.objects.filter(merchant=merchant_id, settings__regex=MARKED)
     for file in files.select_for_update().only("settings"):
         assert file.settings is not None
-        file.settings["chosen_columns"], file.settings["sheet_answers"] = _split(file.settings["chosen_columns"])
+        file.settings.chosen_columns, file.settings.sheet_answers = _split(file.settings.chosen_columns)
         file.save(update_fields=["settings"])
 
 

@@ -9,18 +9,25 @@ from django.db.models import Exists, OuterRef
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.catalogues import missing_rows
-from pricing.models import AnyOffer, HeldPrice, Merchant, MissingRow
-from pricing.offers.services import PRICE_IS_HELD, lapse_offers
+from pricing.catalogues.missing import missing_rows
+from pricing.models import AnyOffer, HeldPrice, Merchant
+from pricing.offers.services import lapse_offers
+from pricing.sale_states import EndReason
+
+# No model has this table. `pricing_take_missing_rows()` leaves these rows in it.
+WARNED_OF = """
+SELECT merchant_id, array_agg(source_id) FROM pricing_missingrow JOIN pricing_cataloguesettings USING (merchant_id)
+WHERE lapses_at IS NOT NULL AND absent IN ('lapse', 'withdraw') GROUP BY merchant_id
+"""
 
 
 def convert(run: Run) -> None:
     now = database.now()
     _settle_held_prices(run, now)
-    warned_of = MissingRow.objects.exclude(lapses_at=None)
-    ending = [missing_rows.Absent.LAPSE, missing_rows.Absent.WITHDRAW]
-    for merchant in Merchant.objects.filter(pk__in=warned_of.values("merchant"), catalogue_settings__absent__in=ending):
-        missing_rows.lapse_priced(merchant, warned_of.filter(merchant=merchant), fenced=run.fenced, now=now)
+    for merchant_id, source_ids in database.fetch_tuples(WARNED_OF):
+        warned_of = missing_rows.select_kept().filter(source_id__any_of=source_ids)
+        for merchant in Merchant.objects.filter(pk=merchant_id):
+            missing_rows.end_since_missing(merchant, warned_of, EndReason.MISSING, fenced=run.fenced, now=now)
 
 
 def _settle_held_prices(run: Run, now: datetime) -> None:
@@ -37,6 +44,6 @@ def _settle_held_prices(run: Run, now: datetime) -> None:
                 wine_ids=[held.wine_id],
                 terms=held.terms,
                 seen_before=held.occurred_at,
-                why=PRICE_IS_HELD,
+                reason=EndReason.PRICE_HELD,
                 now=now,
             )

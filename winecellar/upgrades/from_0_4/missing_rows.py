@@ -10,24 +10,26 @@ from pricing.models import CatalogueFile, CatalogueSettings
 
 Absent = CatalogueSettings.Absent
 REMEMBER = """
-INSERT INTO pricing_missingrow (merchant_id, source_id, since)
-SELECT listing.merchant_id, listing.source_id, max(file.as_of)
-FROM pricing_cataloguefile file
-JOIN pricing_catalogueremark remark ON remark.file_id = file.id AND remark.kind = 'absent'
-JOIN pricing_listing listing ON listing.merchant_id = file.merchant_id AND listing.source_id = remark.source_id
-WHERE file.merchant_id = %s AND NOT file.settings ? 'source'
-  AND NOT listing.in_file AND listing.price IS NOT NULL AND listing.occurred_at <= file.as_of
-GROUP BY listing.merchant_id, listing.source_id
-ON CONFLICT DO NOTHING
+UPDATE pricing_listing listing SET missing_since = absence.as_of
+FROM (
+    SELECT remark.source_id, max(file.as_of) AS as_of
+    FROM pricing_cataloguefile file
+    JOIN pricing_catalogueremark remark ON remark.file_id = file.id AND remark.kind = 'absent'
+    WHERE file.merchant_id = %(merchant)s AND NOT file.settings ? 'source' GROUP BY remark.source_id
+) absence
+WHERE listing.merchant_id = %(merchant)s AND listing.source_id = absence.source_id AND occurred_at <= absence.as_of
+  AND NOT in_file AND price IS NOT NULL AND missing_since IS NULL AND NOT is_sent_apart
 """
 
 
 def convert(run: Run) -> None:
+    with run.fenced():  # Remove after 0.16.0: 0.15.0 notes its missing rows in a table of their own.
+        execute("SELECT pricing_take_missing_rows()")
     for done, merchant_id in enumerate(CatalogueSettings.objects.values_list("merchant", flat=True), start=1):
         with run.fenced():
             _replace_old_default(merchant_id)
         with run.fenced():
-            execute(REMEMBER, [merchant_id])
+            execute(REMEMBER, {"merchant": merchant_id})
         run.progress(done)
 
 

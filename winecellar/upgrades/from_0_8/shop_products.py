@@ -18,9 +18,10 @@ from django.db.models.functions import Concat
 from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.catalogues.readers.options import ColumnKind, Format
-from pricing.catalogues.row_source import imported_files
-from pricing.listings import joining, state
+from pricing.catalogues.rows.row_source import imported_files
+from pricing.listings import state
 from pricing.models import CatalogueFile, Listing, Merchant
+from pricing.shop_systems import joining
 
 CHUNK = 1_000
 SYSTEM_ID = r"^(woocommerce/[0-9]+|shopify/[0-9]+/[0-9]+)$"

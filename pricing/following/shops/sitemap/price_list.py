@@ -131,7 +131,7 @@ def list_known(source: PriceSource, visits: Visits) -> PriceList:
         folder=source.folder,
         facts=ShopFacts(delivers_to=list(visits.delivers_to)) if visits.delivers_to else ShopFacts(),
         read_at=now,
-        has_unread_pages=bool(source.file and (source.file.settings or {}).get("has_unread_pages")),
+        has_unread_pages=bool(source.file and source.file.read_with.has_unread_pages),
         first_readable=sorted(visits.first_readable),
         fresh_ids=_list_fresh_ids(source),
     )

@@ -9,11 +9,11 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from pricing.catalogues import row_source
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows import row_source
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.fetching.client import Download
 from pricing.following.shops import woocommerce
 from pricing.following.shops.downloader import Downloader

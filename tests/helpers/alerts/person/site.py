@@ -27,6 +27,7 @@ from jobs.worker import retries
 from pricing.models import Wine
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from security import safe_http
 from tests.helpers.alerts.person.pages import PersonsPages
 from tests.helpers.alerts.person.words import (
@@ -88,7 +89,7 @@ class PersonsSite:
 
     def sell_out(self, name):
         wine_ids, now = [bottle.pk for bottle in self.bottles[name]], self.clock.now
-        withdraw_offers(merchant=self.shop, wine_ids=wine_ids, at=now, why="sold out", now=now)
+        withdraw_offers(merchant=self.shop, wine_ids=wine_ids, at=now, reason=EndReason.SOLD_OUT, now=now)
 
     # --- What the person does ---
 

@@ -5,7 +5,7 @@ from random import Random
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import NumberColumn
 from pricing.names.listed import ListedPrice
 from pricing.names.matching import describe_listing

@@ -6,7 +6,7 @@ import pytest
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import detect_numbers
 from tests.helpers.catalogues.reading import NOW, take
 

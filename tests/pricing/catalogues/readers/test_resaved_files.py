@@ -6,7 +6,7 @@ import io
 import pytest
 
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import NumberColumn
 from tests.helpers.catalogues.reading import NOW, whole, workbook
 

@@ -9,7 +9,7 @@ from django.db import connection
 from django.db.models import F
 
 from jobs.testing import published
-from pricing.catalogues import report
+from pricing.catalogues.reports import report
 from pricing.events import CHECK_PRODUCTS
 from pricing.models import AnyOffer, CatalogueSettings, Listing, Merchant, Wine
 from tests.helpers import cast

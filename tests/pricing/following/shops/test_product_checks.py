@@ -8,9 +8,9 @@ import pytest
 from django.utils import timezone
 
 from pricing.following.sources import product_checks, services
-from pricing.listings.waits import early_readings, product_requests
 from pricing.models import Arrival, CatalogueFile, CatalogueSettings, FetchHost, Listing, ListWait, PriceSource
 from pricing.offers.arrivals import BULK_OFFERS
+from pricing.shop_systems.waits import early_readings, product_requests
 from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
 from tests.helpers.pictures.shop import Answer

@@ -20,7 +20,8 @@ from jobs.event_history.selectors import load_event_history
 from jobs.models import DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.process.draining import drain
-from pricing.catalogues import files, importer
+from pricing.catalogues import files
+from pricing.catalogues.importing import importer
 from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts
 from pricing.following.sources import services

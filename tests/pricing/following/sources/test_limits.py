@@ -13,7 +13,8 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery
 from jobs.worker.process.draining import drain
-from pricing.catalogues import importer, leases
+from pricing.catalogues import leases
+from pricing.catalogues.importing import importer
 from pricing.fetching import shopify_pace
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError

@@ -12,12 +12,12 @@ from django.urls import reverse
 from django.utils import timezone
 
 from jobs.models import AuditEntry, LoggedMessage
-from pricing.catalogues import wine_tables
 from pricing.following.sources.preview import describe
 from pricing.following.sources.selectors import with_status
 from pricing.listings.identifying import identify
 from pricing.models import Listing, Merchant, Wine
 from pricing.tables.limits import UnreadableFileError
+from pricing.wine_tables import wine_tables
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import prices, shelf
 from tests.helpers.pages.cellar import project

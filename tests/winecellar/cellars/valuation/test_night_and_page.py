@@ -11,6 +11,7 @@ from pricing.corrections.services import merge
 from pricing.models import ExchangeRate, Merchant, Wine
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
+from pricing.sale_states import EndReason
 from tests.helpers import soak
 from tests.helpers.cast import merchant, person, wine
 from tests.helpers.cellars.cast import NIGHT, SLOT, bottle, cellar, valuation, value
@@ -38,7 +39,7 @@ def send(shop: Merchant, of: Wine, price: str, at: datetime, *, currency: str = 
 
 
 def sell_out(shop: Merchant, of: Wine, at: datetime) -> None:
-    withdraw_offers(merchant=shop, wine_ids=[of.pk], at=at, why="sold out", now=at, terms=None)
+    withdraw_offers(merchant=shop, wine_ids=[of.pk], at=at, reason=EndReason.SOLD_OUT, now=at, terms=None)
 
 
 def assert_both_give(amount: int, source: Source) -> None:
@@ -127,7 +128,13 @@ class RandomMarket:
 
     def lose_a_shop(self, at: datetime) -> None:
         wine_ids = [each.pk for each in self.wines]
-        lapse_offers(merchant=self.random.choice(self.shops), wine_ids=wine_ids, seen_before=at, why="silent", now=at)
+        lapse_offers(
+            merchant=self.random.choice(self.shops),
+            wine_ids=wine_ids,
+            seen_before=at,
+            reason=EndReason.MERCHANT_SILENT,
+            now=at,
+        )
 
     def merge_two_wines(self, at: datetime) -> None:
         merge(wine_id=self.wines.pop().pk, into_id=self.random.choice(self.wines).pk, now=at)

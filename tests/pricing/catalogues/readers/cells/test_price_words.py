@@ -3,7 +3,7 @@
 import pytest
 
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.row_interpreter import interpret
+from pricing.catalogues.rows.row_interpreter import interpret
 from pricing.money.number_format import NumberStyle
 from tests.helpers.catalogues.reading import NOW, take, workbook
 from tests.helpers.catalogues.small_lists import ASKS, case, cases, choose, lines, read_offers

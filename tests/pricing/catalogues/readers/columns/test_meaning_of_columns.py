@@ -7,8 +7,8 @@ import pytest
 
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.wine_table_rows import read_table
 from pricing.tables.limits import UnreadableFileError
+from pricing.wine_tables.wine_table_rows import read_table
 from tests.helpers.catalogues.columns import fields, size_of, table
 from tests.helpers.catalogues.reading import LIMITS, NOW, take
 

@@ -1,0 +1,1 @@
+"""Says what became of the rows of a price list."""

@@ -1,0 +1,1 @@
+"""Reads the rows of a stored price list, stages them in a table, and turns them into prices."""

@@ -1,0 +1,248 @@
+"""Derives a merchant's offers from its listings. Every change of a listing reaches its offer through `settle`.
+
+The cheapest listing on sale sets the price. Without one, the offer has the state and the reason of the listing that
+ended last. There are two exceptions:
+
+1. A listing that we no longer believe does not compete. rivals.py says which these are.
+2. While a listing waits for its shop's answer, no other takes over, or that answer would look like a drop.
+
+What the merchant has sent to the API since then stays. Between listings, time only decides what is history.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import NamedTuple
+
+from pricing.currencies import exchange_rates
+from pricing.listings import rivals
+from pricing.listings.rivals import Rival
+from pricing.models import Listing, Merchant, Wine
+from pricing.offers.services import ObservationResult, OfferChanges, record_observations
+from pricing.offers.store import read_offers
+from pricing.price_rules import OfferState, PriceObservation, WineTerms
+from pricing.sale_states import EndReason, SaleState
+from pricing.times import ALWAYS, INSTANT
+
+AWAITING_SHOP = (EndReason.AWAITS_SHOP, EndReason.MAY_BE_WITHDRAWN)
+
+
+@dataclass(frozen=True, slots=True)
+class NewPrice:
+    """A price that a listing has got. If its observation `is_late`, the listing has a newer one."""
+
+    listing: Listing
+    observation: PriceObservation
+    is_row: bool = False  # it is from a list, whose rows share one time
+    is_arrival: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Ending:
+    """A listing that is no longer on sale as this wine on these terms.
+
+    Without `at`, the merchant has said nothing new: we only stop believing its price.
+    """
+
+    listing: Listing
+    wine_terms: WineTerms
+    reason: EndReason
+    at: datetime | None
+
+
+class Settled(NamedTuple):
+    outcomes: dict[str, ObservationResult]  # by source ID; a price that waits for a shop's answer has none
+    ended: int  # offers
+
+
+class _Offer(NamedTuple):
+    """An offer as it is stored, if it exists, with all its listings as they are now, and what has happened to them."""
+
+    stored: OfferState | None
+    listings: Sequence[Rival]
+    prices: list[NewPrice]
+    endings: list[Ending]
+
+
+def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
+    rows = Wine.objects.select_for_update(no_key=True).filter(pk__any_of={id_ for id_ in wine_ids if id_})
+    return {wine.pk: wine for wine in rows.order_by("id")}
+
+
+def settle(
+    merchant: Merchant,
+    wines: Mapping[str, Wine],
+    *,
+    prices: Sequence[NewPrice] = (),
+    endings: Sequence[Ending] = (),
+    attributes: Mapping[str, str],
+    now: datetime,
+    trusted: bool = False,
+) -> Settled:
+    """Brings the offers of changed listings up to date, and publishes their events.
+
+    The caller has saved the listings, and then locked their `wines`. So the last of several callers sees all changes.
+    `trusted` means that a person vouches for the prices.
+    """
+    late = [price for price in prices if price.observation.is_late]
+    offers = _load_offers(merchant, [price for price in prices if not price.observation.is_late], endings)
+    offers = _drop_waiting(merchant, offers)
+
+    repriced = {key: offer for key, offer in offers.items() if offer.prices}
+    heirs = {key: _list_heirs(offer) for key, offer in offers.items() if not offer.prices}
+    ended = {key: offers[key] for key, listings in heirs.items() if not listings}
+    inherited = {key: listings for key, listings in heirs.items() if listings and not wines[key[0]].retired_at}
+
+    ended_count = _end(merchant, ended, wines, attributes, now)
+    _pass_on(merchant, inherited, offers, attributes, now)
+    outcomes = _record(merchant, [*_choose_cheapest(repriced, now), *late], attributes, now, trusted=trusted)
+    return Settled(outcomes, ended_count)
+
+
+def _load_offers(merchant: Merchant, prices: Sequence[NewPrice], endings: Sequence[Ending]) -> dict[WineTerms, _Offer]:
+    keys = [price.observation.wine_terms for price in prices] + [ending.wine_terms for ending in endings]
+    if not keys:
+        return {}
+    wine_ids = list({wine_id for wine_id, _ in keys})
+    stored, listings = read_offers(merchant, wine_ids), rivals.load(merchant, wine_ids)
+    offers = {key: _Offer(stored.get(key), listings[key], [], []) for key in keys}
+    for price in prices:
+        offers[price.observation.wine_terms].prices.append(price)
+    for ending in endings:
+        offers[ending.wine_terms].endings.append(ending)
+    return offers
+
+
+def _drop_waiting(merchant: Merchant, offers: dict[WineTerms, _Offer]) -> dict[WineTerms, _Offer]:
+    """Leaves out the unconfirmed offers that wait for the shop's answer about another listing than the changed ones."""
+    unconfirmed = [key for key, offer in offers.items() if offer.stored and offer.stored.is_unconfirmed]
+    unanswered = rivals.find_unanswered(merchant, [wine_id for wine_id, _ in unconfirmed]) if unconfirmed else set()
+
+    waiting = set()
+    for key in unconfirmed:
+        _, listings, prices, endings = offers[key]
+        changed = {price.listing.source_id for price in prices} | {ending.listing.source_id for ending in endings}
+        if any(listing.source_id in unanswered and listing.source_id not in changed for listing in listings):
+            waiting.add(key)
+    return {key: offer for key, offer in offers.items() if key not in waiting}
+
+
+def _choose_cheapest(offers: Mapping[WineTerms, _Offer], now: datetime) -> list[NewPrice]:
+    """Replaces each new price by the lowest of its offer, so that the order of a list's rows does not matter."""
+    competing = [observed for offer in offers.values() for observed in _list_competing(offer, now)]
+    cheapest = exchange_rates.cheapest_by_offer(competing)
+    chosen = []
+    for key, offer in offers.items():
+        for price in offer.prices:
+            lowest, own = cheapest[key], price.observation
+            at = _after_equal_time(lowest, own.occurred_at, offer.stored) if price.is_row else own.occurred_at
+            observed = replace(lowest, occurred_at=at, listed_at=own.occurred_at, tax=lowest.tax or own.tax)
+            chosen.append(replace(price, observation=observed))
+    return chosen
+
+
+def _list_competing(offer: _Offer, now: datetime) -> list[PriceObservation]:
+    new = {price.listing.source_id: price.observation for price in offer.prices}
+
+    def competes(rival: Rival, price: NewPrice) -> bool:
+        at = price.observation.occurred_at
+        return rivals.competes(rival, price.listing, is_row=price.is_row, at=at, offer=offer.stored)
+
+    competing = []
+    for listing in offer.listings:
+        if listing.source_id in new:
+            competing.append(new[listing.source_id])
+        elif listing.is_on_sale and any(competes(listing, price) for price in offer.prices):
+            competing.append(listing.observe(now=now))
+    return competing
+
+
+def _after_equal_time(price: PriceObservation, at: datetime, offer: OfferState | None) -> datetime:
+    """Returns the time at which a price changes an offer that other listings of the same time have just changed."""
+    if offer is None or offer.listed_at is None or not offer.listed_at <= at <= offer.seen_at:
+        return at
+    is_unchanged = offer.state == SaleState.ON_SALE and price.quoted_price == offer.quoted_price
+    return offer.seen_at if is_unchanged else offer.seen_at + INSTANT
+
+
+def _list_heirs(offer: _Offer) -> list[Rival]:
+    heirs = set()
+    for ending in offer.endings:
+        for heir in rivals.list_heirs(offer.listings, ending.listing, offer.stored):
+            has_the_offer = offer.stored is not None and rivals.has_price_of(heir, offer.stored)
+            if has_the_offer or ending.reason not in AWAITING_SHOP:
+                heirs.add(heir.source_id)
+    return [listing for listing in offer.listings if listing.source_id in heirs]
+
+
+def _pass_on(
+    merchant: Merchant,
+    heirs: Mapping[WineTerms, Sequence[Rival]],
+    offers: Mapping[WineTerms, _Offer],
+    attributes: Mapping[str, str],
+    now: datetime,
+) -> None:
+    """Gives each offer the price of its cheapest heir."""
+    prices = [heir.observe(now=now) for listings in heirs.values() for heir in listings]
+    observations = []
+    for key, price in exchange_rates.cheapest_by_offer(prices).items():
+        stored = offers[key].stored
+        at = max(price.occurred_at, *(ending.at or ALWAYS for ending in offers[key].endings))
+        if stored and at <= stored.seen_at:
+            if stored.listed_at is None or stored.state != SaleState.ON_SALE:
+                continue  # something newer has set or ended it
+            at = max(at, stored.listed_at)
+        observations.append(replace(price, occurred_at=_after_equal_time(price, at, stored), listed_at=at))
+    if observations:
+        record_observations(merchant=merchant, observations=observations, attributes=attributes, now=now)
+
+
+def _end(
+    merchant: Merchant,
+    offers: Mapping[WineTerms, _Offer],
+    wines: Mapping[str, Wine],
+    attributes: Mapping[str, str],
+    now: datetime,
+) -> int:
+    """Returns how many of the offers have ended now."""
+    stored = {key: offer.stored for key, offer in offers.items() if offer.stored}
+    if not stored:
+        return 0
+    changes = OfferChanges(merchant, {wine_id: wines[wine_id].name_in_events for wine_id, _ in stored}, stored, now)
+    for key in sorted(stored):
+        at = max((ending.at for ending in offers[key].endings if ending.at), default=None)
+        changes.end(key, _find_last_reason(offers[key], now), at, attributes, is_listed=True)
+    changes.write()
+    return len(changes.messages)
+
+
+def _find_last_reason(offer: _Offer, now: datetime) -> EndReason:
+    reasons: dict[datetime, list[EndReason]] = defaultdict(list)
+    for ending in offer.endings:
+        reasons[ending.at or now].append(ending.reason)
+    changed = {ending.listing.source_id for ending in offer.endings}
+    for listing in offer.listings:
+        if listing.reason and listing.source_id not in changed:
+            reasons[listing.state_since or ALWAYS].append(EndReason.read(listing.reason, listing.state))
+    return reasons[max(reasons)][0]
+
+
+def _record(
+    merchant: Merchant, prices: Sequence[NewPrice], attributes: Mapping[str, str], now: datetime, *, trusted: bool
+) -> dict[str, ObservationResult]:
+    if not prices:
+        return {}
+    source_ids = [price.listing.source_id for price in prices]
+    outcomes = record_observations(
+        merchant=merchant,
+        observations=[price.observation for price in prices],
+        attributes=attributes,
+        own_attributes=[{"listing": source_id} for source_id in source_ids],
+        trusted=trusted,
+        newly_listed=[price.observation.wine_terms for price in prices if price.is_arrival],
+        now=now,
+    )
+    return dict(zip(source_ids, outcomes, strict=True))
