@@ -133,8 +133,10 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     """Saves the result of an import, also with the followed shop that the file came from. Call it in a transaction."""
     file.status, file.finished_at = status, now
     file.save(update_fields=["status", "error", "finished_at"])
-    if file.read_with.origin is Origin.DOWNLOAD:  # the check of an interrupted one is still going on, or has failed
-        source = PriceSource.objects.filter(pk=file.read_with.source)
+    source_id = file.read_with.source
+    is_interrupted = file.read_with.origin is Origin.INTERRUPTED_DOWNLOAD  # its check is still going on, or has failed
+    if source_id is not None and not is_interrupted:
+        source = PriceSource.objects.filter(pk=source_id)
         if status == Status.DONE:  # the shop answers again
             source.exclude(unanswered_since=None).update(unanswered_since=None)
         if failure := _describe_failure(file):

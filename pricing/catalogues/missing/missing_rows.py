@@ -111,7 +111,9 @@ def remove(
     for listing in by_state[SaleState.UNCONFIRMED]:
         listing.missing_since = file.after_last_row
 
-    end = partial(ending.end_each, file.merchant, reasons=reasons, leaves_list=True, **with_file(file, now))
+    def end(listings: Sequence[Listing]) -> int:
+        return ending.end_each(file.merchant, listings, reasons, leaves_list=True, **with_file(file, now))
+
     file.withdrawn += end([*by_state[SaleState.ON_SALE], *by_state[SaleState.OUT_OF_STOCK]])
     file.lapsed += end(by_state[SaleState.UNCONFIRMED])
     changes.note(file, source_ids, on_sale_before)

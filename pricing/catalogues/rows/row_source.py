@@ -123,9 +123,8 @@ def asks_about_cases(file: CatalogueFile) -> bool:
 
 def _is_from_pages(file: CatalogueFile) -> bool:
     """Returns whether we have written the file ourselves, from a followed shop's product pages."""
-    if file.is_sent:
-        return False
-    return PriceSource.objects.filter(pk=file.read_with.source, kind=PriceSource.Kind.SITEMAP).exists()
+    source_id = file.read_with.source
+    return source_id is not None and PriceSource.objects.filter(pk=source_id, kind=PriceSource.Kind.SITEMAP).exists()
 
 
 class CatalogueReader:
