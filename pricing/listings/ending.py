@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
-from django.db import transaction
 from django.db.models import Exists, OuterRef
 
 from pricing.events import NO_ATTRIBUTES
@@ -39,7 +38,6 @@ def end(
     return end_each(merchant, listings, reasons, at=at, now=now, attributes=attributes, leaves_list=leaves_list)
 
 
-@transaction.atomic(savepoint=False)
 def end_each(
     merchant: Merchant,
     listings: Sequence[Listing],

@@ -17,6 +17,7 @@ from pricing.listings import recording, state
 from pricing.listings.identifying.shop_listings import assume_all_listed
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
+from pricing.sale_states import EndReason
 
 CHUNK = 500
 LAST_FILE = recording.FileContext(find_listed=assume_all_listed)
@@ -79,7 +80,10 @@ def _match(listings: Sequence[Listing], read: ReadListing, now: datetime) -> Non
         prices.append(replace(price, quantity=each.quantity, ends_at=each.ends_at))
     state.save(listings)
     file = LAST_FILE if listings[0].in_file else recording.NO_FILE
-    recording.record_prices(merchant=listings[0].merchant, prices=prices, attributes={}, now=now, file=file)
+    reasons = {each.source_id: EndReason.read(each.reason, each.state) for each in listings if each.reason}
+    recording.record_prices(
+        merchant=listings[0].merchant, prices=prices, unpriced=reasons, attributes={}, now=now, file=file
+    )
 
 
 def _read_again(listing: Listing) -> ListingDetails:

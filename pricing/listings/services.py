@@ -62,7 +62,7 @@ def match(
 
         price = _stored_price(listing, at=listing.occurred_at)
         kept_reason = find_kept_reason(listing, price)
-        prices = [] if kept_reason else [NewPrice(listing, make_observation(listing, price), is_row=listing.in_file)]
+        prices = [] if kept_reason else [NewPrice(listing, make_observation(listing, price), is_row=True)]
         attributes = {"matched_by": by, "listing": listing.source_id}
         settled = settle(listing.merchant, wines, prices=prices, endings=endings, attributes=attributes, now=now)
         outcome = settled.outcomes.get(listing.source_id)

@@ -17,6 +17,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import NamedTuple
 
+from django.db import transaction
+
 from pricing.currencies import exchange_rates
 from pricing.listings import rivals
 from pricing.listings.rivals import Rival
@@ -72,6 +74,7 @@ def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
     return {wine.pk: wine for wine in rows.order_by("id")}
 
 
+@transaction.atomic(savepoint=False)
 def settle(
     merchant: Merchant,
     wines: Mapping[str, Wine],

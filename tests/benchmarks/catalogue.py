@@ -6,7 +6,7 @@ product's code, and reports its time and memory. For comparison, the server copi
 table and with INSERT … SELECT into one with the columns of a listing.
 
     --rows 1000000   number of rows; --changed 0.05 the share of changed prices
-    --missing 0.2    the share of rows that tonight's file lacks, so that their offers lapse
+    --missing 0.2    the share of rows that tonight's file lacks, so that their offers end
     --profile        prints the time by function
 """
 

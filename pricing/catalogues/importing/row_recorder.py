@@ -79,7 +79,7 @@ def record_rows(
         merchant=file.merchant,
         prices=certain,
         remaining={each.source_id for each in prices} - {each.source_id for each in certain},
-        unconfirmed={row.source_id: EndReason.ROW_UNREADABLE for row in unreadable},
+        unpriced={row.source_id: EndReason.ROW_UNREADABLE for row in unreadable},
         removed_at=file.as_of,
         has_arrivals=not (file.read_with.is_first_import or file.read_with.is_correction),
         file=_make_context(file, certain, rows),

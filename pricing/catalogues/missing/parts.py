@@ -21,7 +21,7 @@ from pricing.sale_states import EndReason, SaleState
 from pricing.times import INSTANT
 
 IS_MISSING = Q(missing_since__isnull=False)  # has an index
-MAY_BE_IN_OTHER_PART = IS_MISSING & Q(reason=EndReason.MISSING_FROM_PART)
+MAY_BE_IN_OTHER_PART = IS_MISSING & Q(reason=EndReason.MISSING_FROM_PART, last_price__isnull=False)
 
 
 def review(file: CatalogueFile, *, now: datetime) -> None:

@@ -177,7 +177,7 @@ def test_the_first_list_after_an_upgrade_ends_a_sale_price_that_we_had_divided(s
     with monkeypatch.context() as earlier_release:
         earlier_release.setattr(builder, "check_sale", lambda row, *_: row)
         before = taken(shop, data)
-    before.settings["reader"] = 0
+    before.settings.reader = 0
     before.save()
     assert prices() == [9]
     taken(shop, data, hours=24)
@@ -205,7 +205,7 @@ def test_the_incident_counts_the_rows_that_have_lost_their_offers(shop):
     rows = ("a,Marten Rioja,2018,1,14.00", "b,Hollin Barolo,2019,6,60.00", "c,Falk Riesling,2020,6,ask Bob")
     data = csv(*rows, head="SKU,Wine,Vintage,Pack,Price")
     before = taken(shop, data, chosen_columns={"": {"price": "price"}})
-    before.settings["reader"] = 0  # as if an older release had divided the prices without an answer
+    before.settings.reader = 0  # as if an older release had divided the prices without an answer
     before.save()
     for day in (1, 2):
         taken(shop, data, hours=24 * day, chosen_columns={})

@@ -252,6 +252,39 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
         assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
 
 
+def test_each_release_continues_the_price_lists_of_the_other(
+    releases: tuple[Release, Release], url: str, tmp_path: Path
+) -> None:
+    before, after = releases
+    before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines")
+
+    def send(release: Release, years: range) -> None:
+        rows = "".join(f"{year},Rivetto Solenne {year} 750ml,31.00,USD\n" for year in years)
+        (tmp_path / "prices.csv").write_text(f"id,title,price,currency\n{rows}")
+        release.manage("import_catalogue", MERCHANT, str(tmp_path / "prices.csv"))
+
+    with psycopg.connect(url, autocommit=True) as database:
+
+        def count(table: str, columns: str) -> set[tuple[object, ...]]:
+            query = f"SELECT {columns}, count(*) FROM pricing_{table} WHERE merchant_id = %s GROUP BY {columns}"
+            return set(database.execute(query, [MERCHANT]))
+
+        send(before, range(2010, 2020))
+        send(before, range(2010, 2019))
+        after.manage("migrate", "-v", "0")
+        assert count("listing", "state, reason") == {("on_sale", "", 9), ("unconfirmed", "missing", 1)}
+
+        send(before, range(2010, 2015))  # it may be a part
+        after.manage("run_job", "missing-rows")
+        assert count("anyoffer", "state") == {("on_sale", 5), ("unconfirmed", 5)}
+        assert ("missing_from_part", 31, 4) in count("listing", "reason, last_price")
+
+        send(after, range(2010, 2014))
+        assert count("cataloguefile", "coverage, shrunken") == {("whole", False, 2), ("unsure", True, 2)}
+        send(before, range(2010, 2020))
+        assert count("listing", "state") == count("anyoffer", "state") == {("on_sale", 10)}
+
+
 ADDED_COLUMNS = (
     *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
     "has_only_wines of pricing_cataloguesettings",
