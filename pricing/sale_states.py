@@ -13,12 +13,20 @@ class SaleState(StrEnum):
     OUT_OF_STOCK = "out_of_stock"  # its return is news
     UNCONFIRMED = "unconfirmed"  # it may still be on sale, so its return at the same price is no news
 
+    @property
+    def label(self) -> str:
+        """Returns the term that pages use: “on sale”, “out of stock” or “unconfirmed”."""
+        return self.replace("_", " ")
+
 
 _OUT_OF_STOCK, _UNCONFIRMED = SaleState.OUT_OF_STOCK, SaleState.UNCONFIRMED
 
 
 class EndReason(StrEnum):
-    """Each has the code that we store, the state that follows, the `why` of its event, and a sentence for pages."""
+    """Each has the code that we store, the state that follows, the `why` of its event, and a sentence for pages.
+
+    The sentence follows the state on public pages too, so write it for wine lovers.
+    """
 
     state: SaleState
     why: str
@@ -40,10 +48,10 @@ class EndReason(StrEnum):
     SOLD_OUT = "sold_out", _OUT_OF_STOCK, "out of stock", "The shop says that it has sold out."
     NO_PRICE = "no_price", _OUT_OF_STOCK, "no price", "The shop shows no price for it."
     DELETED = "deleted", _OUT_OF_STOCK, "gone", "The shop has removed it."
-    WITHDRAWN = "withdrawn", _OUT_OF_STOCK, "no longer offered", "The shop has withdrawn it."
+    WITHDRAWN = "withdrawn", _OUT_OF_STOCK, "no longer offered", "The shop has taken it off sale."
     OTHER_WINE = "other_wine", _OUT_OF_STOCK, "listed as something else", "The shop’s product is now another wine."
     OTHER_TERMS = "other_terms", _OUT_OF_STOCK, "listed on other terms", "The shop now sells it on other terms."
-    REPLACED = "replaced", _OUT_OF_STOCK, "listed under another ID", "The shop now lists it under another ID."
+    REPLACED = "replaced", _OUT_OF_STOCK, "listed under another ID", "The shop now lists it as a new product."
 
     # Its list lacks the row
     MISSING = "missing", _UNCONFIRMED, "no longer in the catalogue", "It is missing from the shop’s price list."
@@ -81,7 +89,7 @@ class EndReason(StrEnum):
         "price_rejected",
         _UNCONFIRMED,
         "its new price was rejected",
-        "We have rejected the shop’s new price as a mistake.",
+        "The shop’s new price looked like a mistake, so we rejected it.",
     )
     PAST_ITS_END = "past_its_end", _UNCONFIRMED, "its stated end has passed", "The shop’s price has expired."
     LISTED_TWICE = "listed_twice", _UNCONFIRMED, "listed twice", "Its price came from an outdated copy of the product."
@@ -104,7 +112,7 @@ class EndReason(StrEnum):
         "may_be_withdrawn",
         _UNCONFIRMED,
         "not for sale, according to a webhook",
-        "The shop may have withdrawn it. We are checking its page.",
+        "The shop may have taken it off sale. We are checking its page.",
     )
     VARIATION_REMOVED = "variation_removed", _UNCONFIRMED, "gone", "The shop has changed the options of this product."
     ONLY_WEBHOOKS = (
@@ -140,7 +148,7 @@ class EndReason(StrEnum):
         "shop_unreadable",
         _UNCONFIRMED,
         "the shop could not be read",
-        "We could not read the shop lately.",
+        "We have not been able to read the shop’s prices.",
     )
     SHOP_PAUSED = "shop_paused", _UNCONFIRMED, "the shop is paused", "We have paused our checks of this shop."
     NO_LONGER_FOLLOWED = "no_longer_followed", _UNCONFIRMED, "no longer followed", "We no longer check this shop."

@@ -57,7 +57,7 @@ class WinePrices:
     """A wine's offers in stock, cheapest first, and its observed prices in a period.
 
     `merchant_names` includes merchants that have withdrawn their offers. `price_of` gives an observed price in the
-    shopper's currency, or None if it does not count for them. `all_offers` includes those that have ended.
+    shopper's currency, or None if it does not count for them. `all_offers` includes those that have `ended`.
     """
 
     shopper: Shopper
@@ -69,6 +69,7 @@ class WinePrices:
     until: datetime
     all_offers: WineOffers
     lapsed: CurrentOffer | None = None
+    ended: Sequence[CurrentOffer] = ()
 
     @property
     def best(self) -> CurrentOffer | None:
@@ -128,6 +129,7 @@ def read_prices(wine_id: str, offers: WineOffers, shopper: Shopper, *, since: da
         until=now,
         all_offers=offers,
         lapsed=offers.last_lapsed(wine_id),
+        ended=offers.ended(wine_id),
     )
 
 

@@ -42,6 +42,7 @@ from pricing.selectors import CHART_PERIOD
 
 PAGE_SIZE = 24
 LOG_LENGTH = 100
+ENDED_OFFERS_SHOWN = 5
 COUNTED_IN_LIST, COUNTED_ON_PAGE = 500, 10_000  # wines of a search
 # Sorts wines as the wine list does, where Île comes before Zell. Retired wines have no search document.
 COMPARABLE = Func("wine__name", function="pricing_comparable", output_field=TextField())
@@ -61,6 +62,13 @@ SORTS = {"met": "At your price first", "newest": "Newest first", "told": "Latest
 DEFAULT_SORT = "met"
 
 
+class EndedOffer(NamedTuple):
+    """An offer that would count for an alert if it were on sale. It has an `other_wine` if that is not the alert's."""
+
+    other_wine: Wine | None
+    offer: CurrentOffer
+
+
 @dataclass(frozen=True, slots=True)
 class AlertCard:
     """An alert with its best offer, priced in its currency. `wine` is that of the offer, or the alert's."""
@@ -71,6 +79,7 @@ class AlertCard:
     offer: CurrentOffer | None = None
     has_other_offers: bool = False
     has_lapsed_offer: bool = False
+    ended_offers: Sequence[EndedOffer] = ()
     spark: Sparkline | None = None
     other_vintages: Sequence[Wine] = ()  # that the alert covers
     similar_wines: Sequence[Wine] = ()
@@ -367,7 +376,8 @@ def _make_cards(
             wine=wine,
             status=statuses[alert.pk],
             offer=offer,
-            has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
+            has_lapsed_offer=_is_unconfirmed(alert, found),
+            ended_offers=_list_ended(alert, found, has_offer=offer is not None),
             has_other_offers=_is_in_stock(alert, found),
             spark=sparks.get(alert),
             other_vintages=found.other_vintages(alert),
@@ -435,6 +445,22 @@ def _is_in_stock(alert: Alert, found: AlertOffers) -> bool:
     if alert.merchant_id is not None:
         offers = [offer for offer in offers if offer.merchant_id == alert.merchant_id]
     return any(not offer.withdrawn_at for offer in offers)
+
+
+def _is_unconfirmed(alert: Alert, found: AlertOffers) -> bool:
+    """Returns whether one of an alert's wines may still be on sale. Other offers decide only if none would count."""
+    ended = found.offers.ended(*found.wine_ids(alert))
+    counting = list(filter(found.shopper(alert).counts, ended))
+    return any(offer.is_lapsed for offer in counting or ended)
+
+
+def _list_ended(alert: Alert, found: AlertOffers, *, has_offer: bool) -> list[EndedOffer]:
+    """Returns the offers that explain an alert's silence. Beside an offer on sale, only unconfirmed ones do."""
+    counting = filter(found.shopper(alert).counts, found.offers.ended(*found.wine_ids(alert)))
+    shown = [offer for offer in counting if offer.is_lapsed or not has_offer][:ENDED_OFFERS_SHOWN]
+    return [
+        EndedOffer(None if offer.wine_id == alert.wine_id else found.wine_of(alert, offer), offer) for offer in shown
+    ]
 
 
 def _filter(name: str, now: datetime) -> Q:

@@ -30,6 +30,7 @@ from pricing.listings.identifying import wines
 from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, PriceHistory, Wine
 from pricing.names import codes
 from pricing.offers import release_held_prices
+from pricing.offers.selectors import is_on_sale
 from pricing.offers.services import UnknownWineError
 from pricing.price_rules import PriceVerdict
 from pricing.vintages import members_of
@@ -250,4 +251,6 @@ class HeldPriceAdmin(ReadOnlyAdmin):
                 if rejected:
                     self.log_change(request, held, "Rejected.")
             if rejected:
-                self.message_user(request, labels.HELD_REJECTED.format(price=held))
+                has_offer = is_on_sale(merchant_id=held.merchant_id, wine_id=held.wine_id, terms=held.terms)
+                message = labels.HELD_REJECTED_OFFER_STAYS if has_offer else labels.HELD_REJECTED
+                self.message_user(request, message.format(price=held))

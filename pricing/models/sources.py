@@ -57,7 +57,7 @@ class PriceSource(models.Model):
     followed_at = models.DateTimeField(null=True, editable=False)
     stopped_at = models.DateTimeField(null=True, editable=False)
     paused_at = models.DateTimeField(
-        null=True, editable=False, help_text="It is not checked, and its offers go offline after a week."
+        null=True, editable=False, help_text="It is not checked, and its offers are unconfirmed after a week."
     )
     every = models.DurationField("checked every", default=timedelta(days=1), db_default=timedelta(days=1))
     due_at = models.DateTimeField(

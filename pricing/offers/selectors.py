@@ -116,6 +116,11 @@ class WineOffers:
         lapsed = [offer for offer in self.of(*wine_ids) if offer.is_lapsed]
         return max(lapsed, key=lambda offer: offer.seen_at, default=None)
 
+    def ended(self, *wine_ids: str) -> list[CurrentOffer]:
+        """Returns the unconfirmed offers and then those that are out of stock, each with the last to end first."""
+        ended = (offer for offer in self.of(*wine_ids) if offer.reason)
+        return sorted(ended, key=lambda offer: (offer.is_lapsed, offer.withdrawn_at), reverse=True)
+
     def priced(self, offer: CurrentOffer, currency: str) -> CurrentOffer:
         if offer.stated.currency == currency:
             return offer
@@ -157,6 +162,10 @@ def load_offers(wine_ids: Iterable[str], *, earlier: datetime | None = None) -> 
     values = {"wine_ids": wanted, "earlier": earlier}
     rows = fetch_all(OFFERS, values, using=router.db_for_read(AnyOffer)) if wanted else []
     return WineOffers(_current_offer(row, earlier) for row in rows)
+
+
+def is_on_sale(*, merchant_id: str, wine_id: str, terms: str) -> bool:
+    return AnyOffer.objects.filter(merchant=merchant_id, wine=wine_id, terms=terms, state=SaleState.ON_SALE).exists()
 
 
 def _current_offer(row: Any, earlier_at: datetime | None) -> CurrentOffer:

@@ -281,7 +281,7 @@ def _result(name: str, reasons: Iterable[str]) -> Schema:
         },
         # Only sent if true. No "const" here, for which openapi-python-client generates broken code.
         "withdrawn": {"description": "True if your offer was withdrawn.", "type": "boolean"},
-        "returned": {"description": "True if a withdrawn offer is back at its old price.", "type": "boolean"},
+        "returned": {"description": "True if an ended offer is back at its old price.", "type": "boolean"},
         "reason": {"description": "Why it was not applied.", "enum": sorted({*intake.REASONS.values(), *reasons})},
         "held": {
             "description": "`suspect`: we check the price first. `no rate`: we wait for an exchange rate.",
@@ -448,7 +448,7 @@ _CATALOGUES: dict[str, Schema] = {
             ),
             "absent_listings": _list(_text(), f"Your own IDs of the first {settings.CATALOGUE_REMARKS:,} of them."),
             "withdrawn": _count("Offers marked as out of stock because they are missing."),
-            "lapsed": _count("Offers that this file has taken offline because their rows are missing."),
+            "lapsed": _count("Offers that this file has left unconfirmed because their rows are missing."),
             "notes": _list(_text(), "Human-readable notes about the whole file."),
             "sheets": _list(_SHEET, "How each sheet was read. A CSV file has one, an XML file none."),
             "request_id": _REQUEST_ID,

@@ -6,8 +6,9 @@ from django.utils.safestring import SafeString
 
 from pricing.corrections.selectors import standing_corrections
 from pricing.listings.shop_titles import ShopTitles
-from pricing.models import Correction, Listing
+from pricing.models import AnyOffer, Correction, Listing
 from pricing.offers.selectors import CurrentOffer
+from pricing.sale_states import SaleState
 
 register = template.Library()
 
@@ -21,6 +22,11 @@ def last_correction(wine_id: str) -> Correction | None:
 @register.filter
 def title_of(titles: ShopTitles, offer: CurrentOffer) -> str:
     return titles.get((offer.wine_id, offer.key), "")
+
+
+@register.filter
+def state_label(offer: AnyOffer) -> str:
+    return SaleState(offer.state).label
 
 
 @register.filter

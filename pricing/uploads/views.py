@@ -152,7 +152,7 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
         without_offer = list(selectors.explain(imported, list(page)))
         context |= {
             "changes": selectors.list_changes(imported),
-            "rejected_rows": report.list_remarks(imported)[0] if page.number == 1 else [],
+            "rejected_rows": selectors.list_rejected_rows(imported) if page.number == 1 else [],
             "without_offer": without_offer,
             "has_unknown_products": any(row.reason == labels.NO_SIGN_OF_WINE for row in without_offer),
             "without_offer_count": page.paginator.count + rejected_count,

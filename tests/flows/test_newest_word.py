@@ -89,7 +89,7 @@ def test_a_corrected_typo_takes_the_false_price_offline_until_its_release(client
     assert (prices(), for_sale(), selectors.get_item(StockItem.objects.get().pk).free) == ({}, 0, 0)
     staff(client, "view_heldprice")
     for page in (reverse("admin:pricing_heldprice_changelist"), f"/admin/pricing/heldprice/{held.pk}/change/"):
-        assert "offer of that wine is offline" in client.get(page).text
+        assert "offer of that wine is unconfirmed" in client.get(page).text
     release_held_prices.release(held_id=held.pk, by="test", now=timezone.now())
     assert prices() == {"wn_1": "154.00"}
 

@@ -32,7 +32,7 @@ def test_absent_listings_are_reported_and_keep_their_offers_with_the_policy_repo
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="report")
     assert counts(file) == {"unchanged": 8, "absent": 2}
     assert named(file) == ["sku-10", "sku-9"]
-    assert report.notes(file) == ["Listings missing from this file: 2. Their prices stay online."]
+    assert report.notes(file) == ["Listings missing from this file: 2. Their offers stay on sale."]
     assert len(prices()) == 10
     assert AnyOffer.objects.get(wine="wn_9").seen_at == at(0)
 

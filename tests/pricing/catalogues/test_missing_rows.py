@@ -101,7 +101,7 @@ def test_a_missing_row_lapses_with_its_list_and_is_sold_out_after_a_week(send):
     send(0, ALL)
     shown = report.as_json(send(1, SEVEN))
     assert (shown["absent"], shown["lapsed"], shown["withdrawn"]) == (3, 3, 0)
-    assert shown["notes"] == ["Listings missing from this file: 3. Offers taken offline until their rows return: 3."]
+    assert shown["notes"] == ["Listings missing from this file: 3. Offers unconfirmed until their rows return: 3."]
     assert (gone(), questions()) == ([8, 9, 10], [])
     for day, is_lapsed in ((7, True), (9, False)):
         send(day, NINE)
@@ -339,7 +339,7 @@ def test_a_return_is_news_after_a_week_without_another_list(merchant, has_job_ru
 def test_the_answer_parts_brings_the_offers_back_and_is_asked_once(send, client, merchant):
     send(0, ALL)
     send(1, FOUR)
-    assert "Offers that are offline until you answer: 6." in questions()[0]
+    assert "Offers that are unconfirmed until you answer: 6." in questions()[0]
     withdrawal = PriceObservation("wn_10", None, at(30), withdrawn=True)
     record_observations(merchant=merchant, observations=[withdrawal], attributes={}, now=at(30))
     answer(client, merchant, "parts")

@@ -140,7 +140,7 @@ def test_a_wine_with_a_lapsed_offer_is_not_called_out_of_stock(client):
     send("45", days_ago=20)
     lapse()
     page = client.get(f"/wines/{wine().pk}", follow=True).text
-    assert "No current price" in page
+    assert "Unconfirmed" in page
     assert "No shop sells" not in page
     assert "Out of stock" not in page
 

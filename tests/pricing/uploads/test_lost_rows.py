@@ -62,11 +62,11 @@ def test_a_changed_answer_for_a_word_is_a_correction_and_a_first_one_is_not(oper
     preview = upload(operator, STOCK)
     publish(preview, **explain(preview, OK="in", Afloat="in"))
     publish(preview, **explain(preview, OK="in", Afloat="out"))  # after Back
-    assert (amounts(), CatalogueFile.objects.latest("pk").is_correction) == ([14, 15, 60], True)
+    assert (amounts(), CatalogueFile.objects.latest("pk").read_with.is_correction) == ([14, 15, 60], True)
 
     next_month = upload(operator, STOCK.replace(b"Afloat", b"Plenty"))
     publish(next_month, **explain(next_month, Plenty="in"))
-    assert (amounts(), CatalogueFile.objects.latest("pk").is_correction) == ([9, 14, 15, 60], False)
+    assert (amounts(), CatalogueFile.objects.latest("pk").read_with.is_correction) == ([9, 14, 15, 60], False)
     assert CatalogueSettings.objects.get().sheet_answers[""]["stock_words"]["afloat"] == "out"
 
 

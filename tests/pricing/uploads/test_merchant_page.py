@@ -6,7 +6,7 @@ from django.utils import timezone
 from pricing.catalogues.reports import changes
 from pricing.freshness import lapses
 from pricing.models import CatalogueFile, Merchant
-from pricing.uploads import labels
+from pricing.sale_states import EndReason
 from tests.helpers.catalogues.importing import csv, received, taken
 from tests.helpers.catalogues.uploading import offers, press, publish, sign_in, upload
 from tests.helpers.pricing.admin import staff
@@ -57,15 +57,20 @@ def test_the_page_names_each_change_and_each_row_without_an_offer(operator):
     assert [(row["name"], row["reason"]) for row in page.context["rejected_rows"]] == [
         ("Brevin Soave 2021", "This is not a price.")
     ]
-    reasons = {row.name: row.reason for row in page.context["without_offer"]}
-    assert "size" in reasons.pop("Rosso del Colle 2019 MAG")
-    assert reasons == {"Dorbe Cornas 2019": labels.PRICE_HELD, "Essai Morgon 2021": labels.NOT_ON_SALE}
+    assert [row["end_reason"] for row in page.context["rejected_rows"]] == [EndReason.ROW_UNREADABLE]
+    rows = {row.name: row for row in page.context["without_offer"]}
+    assert "size" in rows.pop("Rosso del Colle 2019 MAG").reason
+    assert [(name, row.end_reason, row.reason) for name, row in rows.items()] == [
+        ("Dorbe Cornas 2019", EndReason.PRICE_HELD, ""),
+        ("Falk Riesling 2020", EndReason.MISSING, ""),
+        ("Essai Morgon 2021", EndReason.SOLD_OUT, ""),
+    ]
 
 
 def test_rows_whose_offers_an_operator_has_ended_are_not_just_called_sold_out(operator, shop):
     publish(upload(operator, csv(*STAYING, head=HEAD)))
     lapses.end_all_offers(merchant=shop, now=timezone.now())
-    assert operator.get("/shops/merchants/mch_1").text.count("or its offer was ended.") == len(STAYING)
+    assert operator.get("/shops/merchants/mch_1").text.count(EndReason.ENDED_BY_OPERATOR.explanation) == len(STAYING)
 
 
 def test_a_row_that_has_become_unclear_is_not_called_sold_out(operator, shop):
@@ -80,10 +85,11 @@ def test_a_row_that_has_become_unclear_is_not_called_sold_out(operator, shop):
 def test_no_page_shows_an_id_that_we_have_made(operator, shop):
     taken(shop, JANUARY)
     file = taken(shop, FEBRUARY, hours=24)
-    for address in ("/shops/merchants/mch_1", f"/admin/pricing/cataloguefile/{file.pk}/change/"):
+    # The merchant's page names the missing row as gone, and again with its reason.
+    for address, count in (("/shops/merchants/mch_1", 2), (f"/admin/pricing/cataloguefile/{file.pk}/change/", 1)):
         text = operator.get(address).text
         assert "row/" not in text
-        assert text.count("Falk Riesling 2020") == 1
+        assert text.count("Falk Riesling 2020") == count
 
 
 def test_many_changes_are_counted_and_the_first_named(operator, shop, monkeypatch):
@@ -101,7 +107,7 @@ def test_a_list_that_came_in_another_way_is_answered_on_this_page(operator, shop
     assert offers() == ["10.00 EUR included"]
 
 
-@pytest.mark.parametrize(("button", "count"), [("Keep them offline", 3), ("Bring them back", 9)])
+@pytest.mark.parametrize(("button", "count"), [("Leave them unconfirmed", 3), ("Bring them back", 9)])
 def test_the_page_asks_whether_a_short_file_is_a_part(operator, shop, button, count):
     taken(shop, JANUARY)
     taken(shop, csv(*STAYING, head=HEAD), hours=24)
