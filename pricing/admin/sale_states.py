@@ -1,6 +1,7 @@
 """Shows the state and the reason of an offer or a listing in the admin."""
 
 from django.contrib import admin
+from django.utils.html import format_html
 
 from pricing.models import AnyOffer, Listing
 from pricing.sale_states import EndReason, SaleState
@@ -12,5 +13,7 @@ class SaleStateColumns:
         return SaleState(row.state).label.capitalize()
 
     @admin.display(description="reason", ordering="reason")
-    def end_reason(self, row: AnyOffer | Listing) -> str | None:
-        return EndReason.read(row.reason, row.state).explanation if row.reason else None
+    def end_reason(self, row: AnyOffer | Listing) -> str:
+        if not row.reason:
+            return "-"
+        return format_html('<span class="nowrap">{}</span>', EndReason.read(row.reason, row.state).explanation)

@@ -51,9 +51,9 @@ def test_the_wines_page_and_its_alert_give_the_state_and_the_reason(client, reas
     price("154.00")
     end(AnyOffer.objects.all(), reason)
     client.force_login(person())
-    for path in ("/wines/wn_4417", f"/alerts/{alert().pk}"):
+    for path, at in (("/wines/wn_4417", "At"), (f"/alerts/{alert().pk}", "at")):
         seen = words(client, path)
-        assert f"{term} {term} at {merchant().name} since" in seen
+        assert f"{term} {at} {merchant().name} since" in seen
         assert reason.explanation in seen
 
 
@@ -76,7 +76,9 @@ def test_a_rejected_price_is_explained_to_the_operator(operator, held):
     explanation = EndReason.PRICE_REJECTED.explanation
     assert f"Dorbe Cornas 2019 Unconfirmed. {explanation}" in words(operator, MERCHANT_PAGE)
     offer = AnyOffer.objects.get(wine=held.wine)
-    assert f"Unconfirmed {explanation}" in words(operator, changelist(AnyOffer))
+    listed = words(operator, changelist(AnyOffer))
+    assert "Dorbe Cornas 2019 Cave Essai Unconfirmed" in listed
+    assert explanation in listed
     assert explanation in words(operator, f"{changelist(AnyOffer)}{offer.pk}/change/")
     assert "On sale" in words(operator, changelist(Listing))
 

@@ -207,7 +207,7 @@ def test_a_withdrawn_offer_is_no_price_now_and_leaves_a_gap(stranger: Client) ->
     left("083", days=6)
     left("082", days=2)
     seen = words(stranger)
-    assert "Out of stock Out of stock at Merchant X since" in seen
+    assert "Out of stock At Merchant X since" in seen
     assert "The shop no longer offers it. Create an alert" in seen
     assert "Offers No shop sells this wine right now." in seen
     assert "Merchant X" not in seen.partition("Price history")[0].partition("Offers")[2]
