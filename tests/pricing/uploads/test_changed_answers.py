@@ -71,7 +71,7 @@ def test_another_currency_with_the_next_list_is_a_correction(operator):
     run_pending()
     publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="SEK")
     assert (offers(), HeldPrice.objects.count()) == (["15.00 SEK included"], 0)
-    assert CatalogueFile.objects.latest("pk").is_correction
+    assert CatalogueFile.objects.latest("pk").read_with.is_correction
 
 
 @pytest.mark.parametrize("is_next_list", [True, False])
@@ -94,7 +94,7 @@ def test_the_step_to_another_currency_is_no_drop_but_may_reach_a_target(operator
 def test_a_first_answer_with_a_later_list_corrects_nothing(operator):
     publish(upload(operator, RIOJA.replace(b"Price", b"Price incl. VAT (EUR)")))
     publish(upload(operator, RIOJA), **IN_EUROS_WITH_TAX)
-    assert not CatalogueFile.objects.latest("pk").is_correction
+    assert not CatalogueFile.objects.latest("pk").read_with.is_correction
 
 
 def test_a_corrected_currency_leaves_the_history_of_lists_that_had_the_right_one(operator):
