@@ -91,6 +91,12 @@ class EndReason(StrEnum):
         "its new price was rejected",
         "The shop’s new price looked like a mistake, so we rejected it.",
     )
+    RETURN_HELD = (
+        "return_held",
+        _OUT_OF_STOCK,
+        "its new price is held",
+        "The shop has listed it again, but we could not accept its new price.",
+    )
     PAST_ITS_END = "past_its_end", _UNCONFIRMED, "its stated end has passed", "The shop’s price has expired."
     LISTED_TWICE = "listed_twice", _UNCONFIRMED, "listed twice", "Its price came from an outdated copy of the product."
     MISREAD = "misread", _OUT_OF_STOCK, "read from the wrong columns", "We had misread the shop’s price list."
@@ -130,6 +136,12 @@ class EndReason(StrEnum):
 
     # A pasted page
     NOT_ON_PAGE = "not_on_page", _OUT_OF_STOCK, "no longer on the shop's site", "The shop’s page no longer sells it."
+    PAGE_NOT_FOLLOWED = (
+        "page_not_followed",
+        _OUT_OF_STOCK,
+        "no longer on the shop's site",
+        "We no longer check the shop’s page.",
+    )
     PAGE_UNREADABLE = (
         "page_unreadable",
         _UNCONFIRMED,

@@ -142,7 +142,7 @@ def test_corrected_columns_take_their_prices_out_of_the_history_and_are_no_drop(
     send(f"{row(1, 40)},95", head=head, days_ago=2, smallest_share=1)
     watch(None, kind="any")
     file = send(f"{row(1, 40)},95", head=head, chosen_columns={"": {"a": "price", "b": ""}})
-    assert (file.is_correction, subjects()) == (True, [])
+    assert (file.read_with.is_correction, subjects()) == (True, [])
     assert list(PriceHistory.objects.values_list("wine", "price_usd")) == [("wn_1", Decimal(40))]
     assert RemovedPrice.objects.count() == 3
 
@@ -155,7 +155,7 @@ def test_corrected_columns_keep_the_history_if_the_earlier_lists_lacked_the_new_
     run_pending()
     chosen = {"": {"new": "price", "old": "", "a": "category"}}
     file = send(f"{row(1, 42)},{cells}", head=f"id,title,size,vintage,{columns}", chosen_columns=chosen)
-    assert (file.is_correction, prices(), RemovedPrice.objects.count()) == (True, {"wn_1": "42.00"}, 0)
+    assert (file.read_with.is_correction, prices(), RemovedPrice.objects.count()) == (True, {"wn_1": "42.00"}, 0)
 
 
 def test_corrected_columns_keep_the_history_of_offers_that_they_do_not_change():
@@ -164,4 +164,4 @@ def test_corrected_columns_keep_the_history_of_offers_that_they_do_not_change():
     send(f"{row(1, 40)},x", head=head, days_ago=2)
     run_pending()
     file = send(f"{row(1, 40)},x", head=head, chosen_columns={"": {"a": "category"}})
-    assert (file.is_correction, PriceHistory.objects.count()) == (True, 2)
+    assert (file.read_with.is_correction, PriceHistory.objects.count()) == (True, 2)

@@ -16,7 +16,7 @@ MAX_REPEATS = 1_000  # earlier files that a short one is compared with: ten days
 def find_facts(
     file: CatalogueFile, reader: row_source.CatalogueReader, *, usual_rows: int | None, is_late: bool
 ) -> FileFacts:
-    """Call it before any row is recorded. It compares rows only where that can matter."""
+    """Compares rows only where that can matter. Call it before any row is recorded."""
     settings, last = file.read_with, reader.last_file
     is_short = usual_rows is not None and is_short_list(file.rows, usual_rows, settings)
     is_sent = settings.origin is Origin.SENT

@@ -135,7 +135,7 @@ def end_offer(followed: FollowedBottle, reason: EndReason, *, now: datetime) -> 
 
 @transaction.atomic
 def end_listing(
-    merchant: Merchant, listing_id: str, reason: EndReason = EndReason.NOT_ON_PAGE, *, now: datetime
+    merchant: Merchant, listing_id: str, reason: EndReason = EndReason.PAGE_NOT_FOLLOWED, *, now: datetime
 ) -> None:
     """Ends a page's listing just after its last reading, so that a newer price from the merchant stays."""
     for listing in ending.lock(merchant, [listing_id]):

@@ -106,7 +106,7 @@ def test_offers_that_depend_on_a_question_lapse_and_return_without_news(shop, co
 def test_confirming_the_columns_ends_the_question_and_withdraws_nothing(shop, correct):
     imported_by_older_release(shop, BRANDS, brand="")
     again = correct(taken(shop, BRANDS, hours=24), {})
-    assert (again.is_correction, len(offers()), list(find_open_questions(at(25)))) == (False, 2, [])
+    assert (again.read_with.is_correction, len(offers()), list(find_open_questions(at(25)))) == (False, 2, [])
 
 
 @pytest.mark.slow

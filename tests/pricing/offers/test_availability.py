@@ -131,6 +131,7 @@ def test_a_return_with_a_price_jump_is_held_and_stays_withdrawn(merchant, wine):
     withdraw(merchant)
     assert record(merchant, "18900.00", 2).verdict is PriceVerdict.HELD
     assert offered() == []
+    assert AnyOffer.objects.values_list("state", "reason").get() == ("out_of_stock", "return_held")
 
 
 def test_withdrawals_are_batched_and_affect_only_one_merchant(merchant, wine):
