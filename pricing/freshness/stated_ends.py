@@ -14,7 +14,7 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from jobs.scheduler.job import Run
-from pricing.listings import ending, state
+from pricing.listings import ending
 from pricing.models import AnyOffer, Listing, Merchant
 from pricing.sale_states import EndReason, SaleState
 
@@ -44,8 +44,5 @@ def _end(merchant: Merchant, source_ids: list[str], ends_at: datetime, now: date
     locking = expired.filter(state=SaleState.ON_SALE).select_for_update().order_by("source_id")
     listings = list(locking.annotate(is_offered=Exists(at_its_price)))
 
-    for listing in listings:
-        if not listing.is_offered:
-            state.end(listing, EndReason.PAST_ITS_END, at=None, now=ends_at)
-    reasons = {listing.source_id: EndReason.PAST_ITS_END for listing in listings if listing.is_offered}
-    ending.end_each(merchant, listings, reasons, at=ends_at, now=now)
+    ending.end_without_offer([each for each in listings if not each.is_offered], EndReason.PAST_ITS_END, at=ends_at)
+    ending.end(merchant, [each for each in listings if each.is_offered], EndReason.PAST_ITS_END, at=ends_at, now=now)

@@ -63,6 +63,13 @@ def end_each(
     return settle(merchant, wines, endings=endings, attributes=attributes, now=now).ended
 
 
+def end_without_offer(listings: Sequence[Listing], reason: EndReason, *, at: datetime) -> None:
+    """Ends and saves locked listings whose offers have another price, and so stay as they are."""
+    for listing in listings:
+        state.end(listing, reason, at=None, now=at)
+    state.save(listings)
+
+
 def end_unheard(
     merchant: Merchant, wine_ids: Collection[str], reason: EndReason, *, seen_before: datetime, now: datetime
 ) -> int:

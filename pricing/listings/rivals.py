@@ -52,6 +52,12 @@ class Rival(NamedTuple):
     def is_on_sale(self) -> bool:
         return self.state == SaleState.ON_SALE and self.currency in CURRENCIES
 
+    @property
+    def confirmed_at(self) -> datetime:
+        """Returns the time of its last data, or of the last whole list if that had its row unchanged."""
+        listed_at = self.last_list_at if self.price_digest is not None else None
+        return max(self.occurred_at or ALWAYS, listed_at or ALWAYS)
+
     def observe(self, *, now: datetime) -> PriceObservation:
         """Returns its price. `now` is the time of a listing without one."""
         assert self.price is not None
@@ -79,8 +85,7 @@ def load(merchant: Merchant, wine_ids: Collection[str]) -> dict[WineTerms, list[
 
 def competes(rival: Rival, listing: Listing, *, is_row: bool, at: datetime, offer: OfferState | None) -> bool:
     """Returns whether a listing on sale may undercut another's new price. Otherwise the new price replaces it."""
-    is_row_too = rival.in_file and rival.price_digest is not None
-    if is_row and is_row_too:
+    if is_row and has_price_of_row(rival):
         return True
     return are_two_products(rival, listing) and _is_recent(rival, at) and not _undercuts(rival, offer)
 
@@ -89,6 +94,10 @@ def list_heirs(rivals: Sequence[Rival], ended: Listing, offer: OfferState | None
     """Returns the listings that may take over an offer. From a shop system's product, no older copy does."""
     heirs = [rival for rival in rivals if rival.is_on_sale and not _may_be_older_copy(rival, ended)]
     return [heir for heir in heirs if not _undercuts(heir, offer)] or heirs
+
+
+def has_price_of_row(listing: Rival | Listing) -> bool:
+    return listing.in_file and listing.price_digest is not None
 
 
 def has_price_of(rival: Rival, offer: OfferState) -> bool:
@@ -109,7 +118,7 @@ def are_two_products(one: Rival | Listing, other: Listing) -> bool:
 
 
 def _may_be_older_copy(rival: Rival, ended: Listing) -> bool:
-    is_newer = (rival.occurred_at or ALWAYS) > (ended.occurred_at or ALWAYS)
+    is_newer = rival.confirmed_at > (ended.occurred_at or ALWAYS)
     return bool(ended.system_id) and not (is_newer or are_two_products(rival, ended))
 
 

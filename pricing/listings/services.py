@@ -13,11 +13,12 @@ from pricing import labels
 from pricing.listings import state
 from pricing.listings.identifying import identify, wine_store
 from pricing.listings.results import KeptReason, ListingResult, find_kept_reason, make_observation
+from pricing.listings.rivals import has_price_of_row
 from pricing.listings.settling import Ending, NewPrice, lock_wines, settle
 from pricing.listings.state import (
     listing_details,
 )
-from pricing.models import Listing, Merchant
+from pricing.models import AnyOffer, Listing, Merchant
 from pricing.names import matching
 from pricing.names.listed import ListedPrice, MatchedBy
 from pricing.sale_states import EndReason
@@ -62,7 +63,8 @@ def match(
 
         price = _stored_price(listing, at=listing.occurred_at)
         kept_reason = find_kept_reason(listing, price)
-        prices = [] if kept_reason else [NewPrice(listing, make_observation(listing, price), is_row=True)]
+        is_row = has_price_of_row(listing)
+        prices = [] if kept_reason else [NewPrice(listing, make_observation(listing, price), is_row=is_row)]
         attributes = {"matched_by": by, "listing": listing.source_id}
         settled = settle(listing.merchant, wines, prices=prices, endings=endings, attributes=attributes, now=now)
         outcome = settled.outcomes.get(listing.source_id)
@@ -94,11 +96,15 @@ def put_back_on_sale(merchant: Merchant, listings: Sequence[Listing], *, at: dat
     state.save(listings)
 
     wines = lock_wines(listing.wine_id for listing in listings)
+    offers = AnyOffer.objects.filter(merchant=merchant, wine__pk__any_of=wines, seen_at__gt=at).exclude(
+        listed_at__lte=at
+    )
+    changed_since = set(offers.values_list("wine_id", "terms"))
     prices = []
     for listing in listings:
         listing.wine = wines.get(listing.wine_id or "")
         price = _stored_price(listing, at=at)
-        if find_kept_reason(listing, price) is None:
+        if find_kept_reason(listing, price) is None and (listing.wine_id, listing.terms) not in changed_since:
             prices.append(NewPrice(listing, make_observation(listing, price), is_row=True))
     settle(merchant, wines, prices=prices, attributes={}, now=now)
 

@@ -6,7 +6,8 @@ ended last. There are two exceptions:
 1. A listing that we no longer believe does not compete. rivals.py says which these are.
 2. While a listing waits for its shop's answer, no other takes over, or that answer would look like a drop.
 
-What the merchant has sent to the API since then stays. Between listings, time only decides what is history.
+An offer only moves forward in time, so a price that is older than the offer enters just the history, and what the API
+has had since stays. But an offer never keeps a price that its listings have lost: see `_put_in_order`.
 """
 
 from __future__ import annotations
@@ -67,6 +68,13 @@ class _Offer(NamedTuple):
     listings: Sequence[Rival]
     prices: list[NewPrice]
     endings: list[Ending]
+
+    @property
+    def has_lost_its_price(self) -> bool:
+        """Returns whether it is on sale at a price that none of its listings has."""
+        if self.stored is None or self.stored.state != SaleState.ON_SALE:
+            return False
+        return not any(rivals.has_price_of(listing, self.stored) for listing in self.listings)
 
 
 def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
@@ -141,8 +149,8 @@ def _choose_cheapest(offers: Mapping[WineTerms, _Offer], now: datetime) -> list[
     for key, offer in offers.items():
         for price in offer.prices:
             lowest, own = cheapest[key], price.observation
-            at = _after_equal_time(lowest, own.occurred_at, offer.stored) if price.is_row else own.occurred_at
-            observed = replace(lowest, occurred_at=at, listed_at=own.occurred_at, tax=lowest.tax or own.tax)
+            observed = replace(lowest, occurred_at=own.occurred_at, tax=lowest.tax or own.tax)
+            observed = _put_in_order(observed, offer, is_row=price.is_row)
             chosen.append(replace(price, observation=observed))
     return chosen
 
@@ -163,12 +171,21 @@ def _list_competing(offer: _Offer, now: datetime) -> list[PriceObservation]:
     return competing
 
 
-def _after_equal_time(price: PriceObservation, at: datetime, offer: OfferState | None) -> datetime:
-    """Returns the time at which a price changes an offer that other listings of the same time have just changed."""
-    if offer is None or offer.listed_at is None or not offer.listed_at <= at <= offer.seen_at:
-        return at
-    is_unchanged = offer.state == SaleState.ON_SALE and price.quoted_price == offer.quoted_price
-    return offer.seen_at if is_unchanged else offer.seen_at + INSTANT
+def _put_in_order(price: PriceObservation, offer: _Offer, *, is_row: bool) -> PriceObservation:
+    """Moves a price to just after the offer's last change by other listings, if it has to replace that.
+
+    That is so if the offer has lost its price, and if both have the same time, as the rows of a list do. Of two
+    webhooks with the same time, though, the first stays, unless it has only left a doubt.
+    """
+    stored, at = offer.stored, price.occurred_at
+    if stored is None or stored.listed_at is None or at > stored.seen_at:
+        return replace(price, listed_at=at)
+    wins_tie = at >= stored.listed_at and (is_row or stored.is_unconfirmed)
+    if not (wins_tie or offer.has_lost_its_price):
+        return replace(price, listed_at=at)
+    is_unchanged = stored.state == SaleState.ON_SALE and price.quoted_price == stored.quoted_price
+    after = stored.seen_at if is_unchanged else stored.seen_at + INSTANT
+    return replace(price, occurred_at=after, listed_at=max(at, stored.listed_at))
 
 
 def _list_heirs(offer: _Offer) -> list[Rival]:
@@ -188,17 +205,19 @@ def _pass_on(
     attributes: Mapping[str, str],
     now: datetime,
 ) -> None:
-    """Gives each offer the price of its cheapest heir."""
+    """Gives each offer the price of its cheapest heir, at the same time at which `time_of_end` would end it."""
     prices = [heir.observe(now=now) for listings in heirs.values() for heir in listings]
     observations = []
     for key, price in exchange_rates.cheapest_by_offer(prices).items():
-        stored = offers[key].stored
-        at = max(price.occurred_at, *(ending.at or ALWAYS for ending in offers[key].endings))
-        if stored and at <= stored.seen_at:
-            if stored.listed_at is None or stored.state != SaleState.ON_SALE:
-                continue  # something newer has set or ended it
-            at = max(at, stored.listed_at)
-        observations.append(replace(price, occurred_at=_after_equal_time(price, at, stored), listed_at=at))
+        offer = offers[key]
+        times = [ending.at for ending in offer.endings if ending.at]
+        at = max([price.occurred_at, *times])
+        if offer.stored is None or at > offer.stored.seen_at:
+            observations.append(replace(price, occurred_at=at, listed_at=at))
+        elif offer.has_lost_its_price and (offer.stored.listed_at or not times):
+            observations.append(
+                replace(price, occurred_at=offer.stored.seen_at + INSTANT, listed_at=offer.stored.seen_at)
+            )
     if observations:
         record_observations(merchant=merchant, observations=observations, attributes=attributes, now=now)
 

@@ -332,7 +332,8 @@ def _end_unreadable(file: CatalogueFile, now: datetime) -> None:
         with leases.fenced(file):
             chunk = unreadable[start : start + settings.CATALOGUE_CHUNK]
             on_sale_before = changes.find_listed_before(file, chunk)
-            listings = ending.lock(file.merchant, chunk)
+            # One that is listed and has ended already would end a price that the API has had since.
+            listings = [each for each in ending.lock(file.merchant, chunk) if each.price or not each.in_file]
             ending.end(file.merchant, listings, EndReason.ROW_UNREADABLE, **missing_rows.with_file(file, now))
             changes.note(file, chunk, on_sale_before)
             file.save(update_fields=["changes"])

@@ -219,12 +219,13 @@ def _keep_sold_out(
 
 def _make_context(file: CatalogueFile, prices: Sequence[ListedPrice], rows: _Rows) -> recording.FileContext:
     source_ids = [price.source_id for price in prices]
+    is_sent_part = file.coverage == Coverage.PART and file.read_with.origin is Origin.SENT
     return recording.FileContext(
         digests={source_id: rows[source_id].digests for source_id in source_ids},
         row_names={source_id: _read_row_name(rows[source_id].raw) for source_id in source_ids},
         find_listed=partial(staging.find_listed, file.stage),
         is_whole_list=file.coverage in (Coverage.WHOLE, Coverage.UNSURE),
-        is_part=file.coverage == Coverage.PART and file.read_with.origin is Origin.SENT,
+        is_part=is_sent_part and not file.read_with.keeps_missing_rows,
         is_correction=file.read_with.is_correction,
         is_read_anew=file.read_with.is_read_anew,
         lapses_unpriced=file.read_with.lapses_unpriced,

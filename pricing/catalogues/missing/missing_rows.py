@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from django.conf import settings
-from django.db.models import F, QuerySet
+from django.db.models import Exists, F, OuterRef, QuerySet
 from django.utils import timezone
 
 from jobs.scheduler.job import Run
@@ -22,8 +22,8 @@ from pricing.catalogues import leases
 from pricing.catalogues.reports import changes
 from pricing.events import FILE_ATTRIBUTE
 from pricing.file_coverage import Coverage
-from pricing.listings import ending
-from pricing.models import CatalogueFile, Listing, Merchant
+from pricing.listings import ending, state
+from pricing.models import AnyOffer, CatalogueFile, Listing, Merchant
 from pricing.sale_states import EndReason, SaleState
 from pricing.shop_systems.waits import list_waits
 from pricing.times import INSTANT
@@ -49,7 +49,7 @@ def _end_sent_rows(file: CatalogueFile, listings: Sequence[Listing], now: dateti
     reasons = {each.source_id: reason for each in listings if (reason := _find_reason(file, each))}
     staying = [listing for listing in listings if listing.source_id not in reasons]
     for listing in staying:
-        listing.missing_since = None if listing.is_sent_apart else file.after_last_row
+        listing.missing_since = None if listing.is_sent_apart else file.as_of
     reasons |= {listing.source_id: EndReason.REPLACED for listing in _find_replaced(file.merchant, staying, listings)}
     remove(file, listings, reasons, now=now)
 
@@ -87,12 +87,12 @@ def _end_products(file: CatalogueFile, listings: Sequence[Listing], now: datetim
 
     first_missed = [each for each in listings if reasons.get(each.source_id) is EndReason.MISSING_FROM_SHOP]
     for listing in first_missed:  # they stay in the list, so that the next one lacks them too
-        listing.missing_since = file.after_last_row
+        listing.missing_since = file.as_of
         listing.details_digest = listing.price_digest = None
     ending.end_each(file.merchant, first_missed, reasons, **with_file(file, now))
-    remove(
-        file, [each for each in listings if reasons.get(each.source_id) is EndReason.NO_LONGER_LISTED], reasons, now=now
-    )
+
+    gone = [each for each in listings if reasons.get(each.source_id) is EndReason.NO_LONGER_LISTED]
+    remove(file, gone, reasons, now=now)
 
 
 def remove(
@@ -109,7 +109,7 @@ def remove(
         reason = reasons.get(listing.source_id)
         by_state[reason.state if reason else SaleState.ON_SALE].append(listing)
     for listing in by_state[SaleState.UNCONFIRMED]:
-        listing.missing_since = file.after_last_row
+        listing.missing_since = file.as_of
 
     def end(listings: Sequence[Listing]) -> int:
         return ending.end_each(file.merchant, listings, reasons, leaves_list=True, **with_file(file, now))
@@ -121,7 +121,7 @@ def remove(
 
 def with_file(file: CatalogueFile, now: datetime) -> dict[str, Any]:
     """Returns the arguments by which listings end with this file."""
-    return {"at": file.after_last_row, "attributes": {FILE_ATTRIBUTE: str(file.pk)}, "now": now}
+    return {"at": file.as_of, "attributes": {FILE_ATTRIBUTE: str(file.pk)}, "now": now}
 
 
 def select_kept() -> QuerySet[Listing]:
@@ -146,13 +146,19 @@ def sell_out_all(run: Run) -> None:
 
 
 def _sell_out(merchant: Merchant, *, as_of: datetime, fenced: Fenced, now: datetime) -> None:
+    """Changes only unconfirmed offers without a listing on sale. Any other has had newer news than these rows."""
+    of_offer = {"merchant": merchant, "wine": OuterRef("wine"), "terms": OuterRef("terms")}
+    is_unconfirmed = Exists(AnyOffer.objects.filter(**of_offer, state=SaleState.UNCONFIRMED))
+    ends_offer = is_unconfirmed & ~Exists(Listing.objects.filter(**of_offer, state=SaleState.ON_SALE))
+    reason = EndReason.NO_LONGER_LISTED
     for since, chunk in in_chunks(_select_long_gone(as_of).filter(merchant=merchant)):
         with fenced():
-            listings = list(chunk)
+            listings = list(chunk.annotate(ends_offer=ends_offer))
             for listing in listings:
-                listing.missing_since = None
-                listing.is_sent_apart = False
-            ending.end(merchant, listings, EndReason.NO_LONGER_LISTED, at=since + INSTANT, now=now, leaves_list=True)
+                state.leave_list(listing)
+                listing.missing_since, listing.is_sent_apart = None, False
+            ending.end_without_offer([each for each in listings if not each.ends_offer], reason, at=since + INSTANT)
+            ending.end(merchant, [each for each in listings if each.ends_offer], reason, at=since + INSTANT, now=now)
 
 
 def _select_long_gone(as_of: datetime) -> QuerySet[Listing]:

@@ -86,7 +86,7 @@ GROUP BY lower(title), lower(producer), vintage HAVING count(*) > %s ORDER BY 2 
 SAMPLE_IDS = "SELECT hashtext(source_id) FROM {table} WHERE n > 0 ORDER BY 1 LIMIT %s"
 # Only a whole list shows that a row is no longer sent apart.
 FORGET_MISSING_ROWS = """
-UPDATE pricing_listing SET missing_since = NULL, is_sent_apart = is_sent_apart AND NOT %(is_whole)s
+UPDATE pricing_listing SET in_file = true, missing_since = NULL, is_sent_apart = is_sent_apart AND NOT %(is_whole)s
 WHERE id IN (
     SELECT id FROM pricing_listing l
     WHERE merchant_id = %(merchant)s AND (missing_since IS NOT NULL OR is_sent_apart AND %(is_whole)s)

@@ -1,4 +1,4 @@
-"""Cases in which an offer does not follow its merchant's newest word, or an operator's."""
+"""An offer follows the newest word about its listings, whether a list, a webhook, the API or an operator had it."""
 
 from decimal import Decimal
 
@@ -157,12 +157,13 @@ def test_a_kept_price_from_the_api_outlasts_the_week_of_a_missing_row(merchant, 
     assert offer() == 28
 
 
-def test_kept_rows_do_not_sell_out_since_we_have_stopped_believing_them(merchant, send):
+def test_a_kept_row_that_has_long_been_missing_is_out_of_stock_once_we_stop_believing_it(merchant, send):
     send(row(1, 30), absent="keep")
     send(hours=DAY)
     end_unheard(merchant, EndReason.MERCHANT_SILENT, since=30 * DAY, hours=60 * DAY)
-    sell_out(merchant, hours=60 * DAY + 1)
     assert offer() == LAPSED
+    sell_out(merchant, hours=60 * DAY + 1)
+    assert offer() == SOLD_OUT
 
 
 def test_the_end_of_a_week_does_not_hold_a_rejected_price_again(merchant, send):
