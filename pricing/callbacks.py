@@ -124,8 +124,12 @@ def move_alerts(
     page_ids: Collection[int],
     divided_shops: Collection[str],
     now: datetime,
+    wrong_since: datetime | None = None,
 ) -> list[int]:
-    """Moves alerts to the target wine, including those for these pasted pages. Connected by alerts."""
+    """Moves alerts to the target wine, including those for these pasted pages. Connected by alerts.
+
+    For an undo, `wrong_since` is the time of the correction.
+    """
     raise NotImplementedError
 
 
@@ -137,7 +141,19 @@ def correct_page_alerts(*, user_id: int, source_id: str, target_id: str, factor:
 
 @Callback
 def move_bottles(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
-    """Moves the bottles in people's cellars. Connected by cellars."""
+    """Moves the bottles in people's cellars, also those that a merge took from the target. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def list_bottles_matched_by_name(wine_id: str) -> list[int]:
+    """Returns the IDs of the bottles that have a wine only because of their name. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def match_bottles_again(*, wine_id: str, except_ids: Collection[int]) -> None:
+    """Matches those bottles anew, except some. Connected by cellars."""
     raise NotImplementedError
 
 

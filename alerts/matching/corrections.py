@@ -21,9 +21,12 @@ from alerts.decide.triggers import Occasion
 from alerts.matching.rechecks import recheck
 from alerts.models import Alert, AlertMatch, Notification, PageRequest
 from jobs.messages import Message
+from pricing.history.past_prices import PastPrices
+from pricing.history.recent_prices import load_histories
 from pricing.models import IN_CATALOGUE, FollowedBottle, Wine
 from pricing.money.conversion import CurrencyAmount, original_of
 from pricing.offers.selectors import CurrentOffer, WineOffers
+from pricing.shopper import Shopper
 
 State = Alert.State
 
@@ -36,11 +39,13 @@ def move_alerts(
     page_ids: Collection[int],
     divided_shops: Collection[str],
     now: datetime,
+    wrong_since: datetime | None = None,
 ) -> list[int]:
     """Moves the source's alerts with these IDs, or all, and returns the IDs of those moved.
 
     Alerts that were created for the pages `page_ids` move too. `divided_shops` have prices of both wines, which were
-    mixed until now. Call it with both wines locked, after their offers have moved.
+    mixed until now. Call it with both wines locked, after their offers have moved. For an undo, `wrong_since` is the
+    time of the correction.
     """
     of_wines = Alert.objects.filter(wine__in=[source_id, target_id])
     matched_ids = list(AlertMatch.objects.filter(wine=source_id).values_list("alert", flat=True))
@@ -58,7 +63,7 @@ def move_alerts(
         unsent = Notification.objects.filter(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
         unsent.filter(alert__in=matched_ids, vintage=source_id, open_attempts=0).update(vintage=target_id)
     for wine_id in (source_id, target_id):
-        _adjust(Alert.objects.filter(wine=wine_id), divided_shops, now)
+        _adjust(Alert.objects.filter(wine=wine_id), divided_shops, now, wrong_since)
     return moved
 
 
@@ -74,7 +79,9 @@ def follow_vintages(messages: Sequence[Message]) -> None:
     recheck({alert_id: of_alert.ids for alert_id, of_alert in watched.items()}, Occasion.COVERED, now=now)
 
 
-def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime) -> None:
+def _adjust(
+    rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime, wrong_since: datetime | None = None
+) -> None:
     """Arms the alerts that were misled or are no longer met, and queues checks of those that wait and are met now."""
     all_alerts = list(rows.order_by("pk"))
     alerts = [alert for alert in all_alerts if not alert.has_matches]
@@ -98,7 +105,14 @@ def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime
     _arm(to_arm)
     # A wrong price must not keep back the email about a right one.
     Alert.objects.filter(pk__in=misled).update(**services.NO_MEMORY)
-    _queue_checks(to_check, now)
+    outdated = [alert.pk for alert in alerts if _has_noted_lost_price(alert, offers)]
+    Alert.objects.filter(pk__in=outdated).update(highest_price=None)
+    # A check alone takes what is in stock for known.
+    back = [alert for alert in to_check if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
+    if wrong_since:
+        back = _keep_restocked(back, offers, since=wrong_since, now=now)
+    Alert.objects.filter(pk__in=[alert.pk for alert in back]).update(recheck_at=now)
+    services.check_again(to_check)
 
 
 def _is_watching(alert: Alert, now: datetime) -> bool:
@@ -107,15 +121,36 @@ def _is_watching(alert: Alert, now: datetime) -> bool:
     return alert.expires_at is None or alert.expires_at > now
 
 
+def _has_noted_lost_price(alert: Alert, offers: AlertOffers) -> bool:
+    """Returns whether drops count from a price below that of its last email, which no offer of its wines has now."""
+    if alert.highest_price is None or alert.last_notified_price is None:
+        return False
+    stated = CurrencyAmount(alert.highest_price, alert.highest_currency or alert.currency)
+    noted, best = offers.offers.converter.convert(stated, alert.currency), offers.best(alert)
+    return noted < alert.last_notified_price and (best is None or best.price > noted)
+
+
 def _arm(alert_ids: Collection[int]) -> None:
     fired = Alert.objects.filter(pk__in=alert_ids, state=State.FIRED)
     fired.update(state=State.ARMED, snoozed_until_rise=False, known_offer_id="")
 
 
-def _queue_checks(alerts: Sequence[Alert], now: datetime) -> None:
-    waiting_for_stock = [alert.pk for alert in alerts if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
-    Alert.objects.filter(pk__in=waiting_for_stock).update(recheck_at=now)
-    services.check_again(alerts)
+def _keep_restocked(alerts: Sequence[Alert], offers: AlertOffers, *, since: datetime, now: datetime) -> list[Alert]:
+    """Leaves out the alerts with a wine that its shops have had in stock ever since that time."""
+    histories = load_histories({wine_id for alert in alerts for wine_id in offers.wine_ids(alert)}, since=since)
+
+    def was_always_in_stock(wine_id: str, shopper: Shopper) -> bool:
+        current = offers.offers
+        past = PastPrices(histories[wine_id], current.of(wine_id), shopper, current.converter, now=now)
+        prices = past.prices_after(since)
+        is_unbroken = bool(prices) and prices[0].at <= since and past.longest_absence(ended_after=since) is None
+        return is_unbroken and current.best(shopper, wine_id) is not None
+
+    return [
+        alert
+        for alert in alerts
+        if not any(was_always_in_stock(wine_id, offers.shopper(alert)) for wine_id in offers.wine_ids(alert))
+    ]
 
 
 def _find_undecided(alerts: Sequence[Alert]) -> set[int]:

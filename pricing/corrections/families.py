@@ -70,13 +70,27 @@ def separate(*, wine_ids: Collection[str], from_id: str, now: datetime, is_autom
 
 
 def undo(correction: Correction, *, now: datetime) -> None:
-    """Moves the wines back, in the caller's transaction. Vintages that were added since stay where they are."""
+    """Moves the wines back, in the caller's transaction."""
     wines = lock_families([correction.source_id, correction.target_id])
     if Correction.objects.filter(pk=correction.pk, undone_at=None).update(undone_at=now) == 0:
         raise CorrectionError(labels.ALREADY_UNDONE)
     correction.undone_at = now
     returning = [wine for wine in wines.values() if wine.pk in correction.moved["members"]]
     _move(returning, to=UUID(correction.moved["family"]), affected=wines.values(), now=now)
+
+
+def undo_automatic_joins(undone: Correction, *, now: datetime) -> None:
+    """Undoes the joins between the families of two wines that were made since one had listings of the other."""
+    later = Correction.objects.filter(kind=Correction.Kind.JOIN, is_automatic=True, undone_at=None, pk__gt=undone.pk)
+    both = Wine.objects.filter(pk__in=[undone.source_id, undone.target_id])
+    for joined in later.filter(target__family_id__in=both.values("family_id")).order_by("-pk"):
+        family_ids = dict(both.values_list("pk", "family_id"))
+        former_id, members = UUID(joined.moved["family"]), joined.moved["members"]
+        # A merged wine is no member, and keeps the family that the others leave.
+        left = {pk for pk, family_id in family_ids.items() if pk in members or family_id == former_id}
+        stayed = {family_id for pk, family_id in family_ids.items() if pk not in left}
+        if left and joined.target.family_id in stayed and not (joined.source.retired_at or joined.target.retired_at):
+            undo(joined, now=now)
 
 
 def lock_families(wine_ids: Collection[str]) -> dict[str, Wine]:

@@ -11,6 +11,7 @@ Carruades moves to the target.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
@@ -33,7 +34,7 @@ from pricing.names.listed import observe
 from pricing.offers.services import record_observations
 from pricing.price_rules import PRICE_FIELDS, PriceObservation
 from pricing.sale_states import EndReason, SaleState
-from pricing.times import INSTANT
+from pricing.times import ALWAYS, INSTANT
 
 # What a correction's record keeps of an offer.
 OFFER_FIELDS = [field for field in AnyOffer._meta.concrete_fields if not field.primary_key]
@@ -170,10 +171,13 @@ class ShopMove:
 
         remaining = self._find_offer(source, source_history) if self.takes_offer else source.offer
         if remaining:
+            remaining = _end_like_listings(remaining, source)
             self._save(remaining, source.wine_id, source_history, correction_id, now)
         self._count_stock(source, now)
 
         arriving = source.offer if self.takes_offer else self._find_offer(target, target_history)
+        if arriving and self.is_divided:
+            arriving = _end_like_listings(arriving, target)
         if best := _better(target.offer, arriving):
             published = self._save(best, target.wine_id, target_history, correction_id, now)
             record["kept" if best is target.offer else "moved"].extend(published)
@@ -341,7 +345,20 @@ def _ended_offer(history: Sequence[WinePriceEvent], current: AnyOffer) -> AnyOff
     last = max(prices, key=lambda event: event.at)
     ended_at = max(last.at, current.occurred_at)
     values = {name: getattr(last, name) for name in ("price_usd", "native_price", "native_currency", "event_id")}
-    return _make_offer(current.terms, {**values, "occurred_at": last.at, **_ended_at(ended_at)})
+    values |= {"occurred_at": last.at, **_ended_at(ended_at)}
+    if current.state == SaleState.UNCONFIRMED:
+        values |= {"state": current.state, "reason": current.reason}
+    return _make_offer(current.terms, values)
+
+
+def _end_like_listings(offer: AnyOffer, side: ShopSide) -> AnyOffer:
+    """Gives an ended offer the state and the reason of the last of its listings, if all have ended."""
+    if not (offer.withdrawn_at and side.listings and all(listing.reason for listing in side.listings)):
+        return offer
+    last = max(side.listings, key=lambda listing: listing.state_since or ALWAYS)
+    ended = copy(offer)
+    ended.state, ended.reason = last.state, last.reason
+    return ended
 
 
 def _ended_at(at: datetime) -> dict[str, Any]:

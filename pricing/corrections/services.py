@@ -12,12 +12,13 @@ from django.db import OperationalError, transaction
 from django.db.models import Q
 
 from jobs.lib.database import is_locked
-from pricing.corrections import families, labels, rules
+from pricing import callbacks
+from pricing.corrections import families, labels, latecomers, rules
 from pricing.corrections.errors import CorrectionError
 from pricing.corrections.offers import list_offers
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
-from pricing.listings.identifying.identify import add_wine_for
+from pricing.listings.identifying import identify
 from pricing.listings.state import listing_details
 from pricing.models import Correction, Listing, PriceSource, Wine, WineAlias
 from pricing.names.listed import MatchedBy
@@ -68,7 +69,7 @@ def move_listings(
         if not listings or len(listings) != len(set(listing_ids)):
             raise CorrectionError(labels.CHOOSE_LISTING)
         first = listings[0]
-        source, target = _lock_wines(wine_id, add_wine_for(first, now=now).pk if to_id is None else to_id)
+        source, target = _lock_wines(wine_id, identify.add_wine_for(first, now=now).pk if to_id is None else to_id)
         _check_listed(source, target)
         for listing in listings:
             if mismatch := find_mismatch(listing_details(listing), target):
@@ -91,7 +92,10 @@ def undo(*, correction_id: int, now: datetime) -> Correction:
         correction = Correction.objects.get(pk=correction_id)
         if correction.kind in families.KINDS:
             families.undo(correction, now=now)
+            if correction.kind == Correction.Kind.JOIN:
+                latecomers.return_vintages(correction, now=now)
             return correction
+        _lock_with_families([correction.source_id, correction.target_id])
         source, target = _lock_wines(correction.source_id, correction.target_id)
         correction.refresh_from_db()
         if correction.undone_at:
@@ -107,14 +111,30 @@ def undo(*, correction_id: int, now: datetime) -> Correction:
             WineAlias.objects.filter(pk=moved["name"]).delete()
         _check_listed(source, target)
         sent_for_source = Q(sent_wine_id=source.pk, matched_by=MatchedBy.WINE_ID.value)  # since the merge
-        listings = list(target.listings.filter(Q(pk__in=moved["listings"]) | sent_for_source))
+        returning = [*moved["listings"], *latecomers.find_listings(correction, now=now)]
+        listings = list(target.listings.filter(Q(pk__in=returning) | sent_for_source))
         is_left_empty = correction.kind == Correction.Kind.SPLIT and not _has_more(target, correction)
         if is_left_empty:
             _retire(target, source, now)
         Transfer(correction, target, source, listings, now, everything=is_left_empty, undoing=True).run()
         correction.undone_at = now
         correction.save(update_fields=["undone_at"])
+        latecomers.return_arrivals(correction, from_id=target.pk)
+        if not is_left_empty:
+            _undo_consequences(correction, now)
     return correction
+
+
+def _undo_consequences(correction: Correction, now: datetime) -> None:
+    """Takes back what the matcher has concluded from a correction, once that is undone."""
+    families.undo_automatic_joins(correction, now=now)
+    latecomers.return_vintages(correction, now=now)
+    for wine in latecomers.find_duplicates(correction, now=now):
+        if not rules.find_obstacle(wine, correction.source):
+            merge(wine_id=wine.pk, into_id=correction.source_id, now=now, is_automatic=True)
+            latecomers.return_arrivals(correction, from_id=wine.pk)
+    if "own_bottles" in correction.moved:  # older corrections have not recorded which links are new
+        callbacks.match_bottles_again(wine_id=correction.target_id, except_ids=correction.moved["own_bottles"])
 
 
 def _begin(
@@ -153,6 +173,15 @@ def _lock_listings(wine_ids: Collection[str], *, nowait: bool = False) -> None:
     listings = Listing.objects.filter(wine__in=wine_ids).order_by("merchant_id", "source_id")
     for rows in (sources, listings):
         list(rows.select_for_update(no_key=True, nowait=nowait).values_list("pk"))
+
+
+def _lock_with_families(wine_ids: Collection[str]) -> None:
+    """Takes the locks of `lock` and of `families.lock_families` together, in the order of imports."""
+    _lock_listings(wine_ids)
+    identify.lock()
+    family_ids = Wine.objects.filter(pk__in=wine_ids).values("family_id")
+    wines = Wine.objects.filter(Q(pk__in=wine_ids) | Q(merged_into__in=wine_ids) | Q(family_id__in=family_ids))
+    list(wines.select_for_update(no_key=True).order_by("pk").values_list("pk"))
 
 
 def _lock_wines(source_id: str, target_id: str) -> tuple[Wine, Wine]:

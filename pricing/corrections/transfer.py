@@ -77,7 +77,8 @@ class Transfer:
 
     def run(self) -> Moved:
         """Returns what was moved, for the transfer that undoes it."""
-        moved: Moved = {"listings": self._move_listings(), "aliases": self._move_aliases()}
+        moved: Moved = {"own_listings": list(self.target.listings.values_list("pk", flat=True))}
+        moved |= {"listings": self._move_listings(), "aliases": self._move_aliases()}
         shops = self._plan_shops()
         event_ids = [event_id for shop in shops for event_id in shop.event_ids]
         moved_prices.move(event_ids, source_id=self.source.pk, target_id=self.target.pk)
@@ -100,11 +101,17 @@ class Transfer:
             page_ids=moved["pages"],
             divided_shops=[shop.merchant.pk for shop in shops if shop.is_divided],
             now=self.now,
+            wrong_since=self.correction.created_at if self.undoing else None,
         )
-        moved["bottles"] = callbacks.move_bottles(
-            source_id=self.source.pk, target_id=self.target.pk, ids=self._ids_to_move("bottles")
-        )
+        moved["own_bottles"] = callbacks.list_bottles_matched_by_name(self.target.pk)
+        moved["bottles"] = self._move_bottles()
         return moved
+
+    def _move_bottles(self) -> list[int]:
+        ids = self._ids_to_move("bottles")
+        if ids and "own_bottles" in self.correction.moved:  # only the bottles of older merges do not know their wine
+            ids = ()
+        return callbacks.move_bottles(source_id=self.source.pk, target_id=self.target.pk, ids=ids)
 
     def _earlier(self, kind: str, default: Any = ()) -> Any:
         """Returns what the correction has moved, if it is being undone."""
@@ -130,8 +137,8 @@ class Transfer:
         """
         if self.correction.is_automatic:
             return MatchedBy.PERSON.value if self.undoing else MatchedBy.NAME.value
-        matched_by: str = self._earlier("listings", {}).get(str(listing.pk), MatchedBy.PERSON.value)
-        return matched_by
+        matched_by: str = self._earlier("listings", {}).get(str(listing.pk), "")
+        return matched_by or (listing.matched_by if self.undoing else MatchedBy.PERSON.value)
 
     def _move_aliases(self) -> list[int]:
         aliases = WineAlias.objects.filter(wine=self.source)
@@ -161,7 +168,7 @@ class Transfer:
                 source=source_side,
                 target=target.side(key),
                 listings=[listing for listing in self.listings if ShopKey.of(listing) == key],
-                is_divided=key in other_terms or self._keeps_prices(source_side, record),
+                is_divided=key in other_terms or self._keeps_prices(key, source_side, record),
                 earlier=record,
                 earlier_at=self.correction.created_at,
                 moving_ids=self._list_moving_ids(key.merchant_id),
@@ -188,7 +195,7 @@ class Transfer:
             keys |= {ShopKey.of(event) for event in source.events if senders.get(event.event_id) == self.target.pk}
         return keys
 
-    def _keeps_prices(self, source: ShopSide, record: ShopRecord | None) -> bool:
+    def _keeps_prices(self, key: ShopKey, source: ShopSide, record: ShopRecord | None) -> bool:
         """Returns whether some of a shop's prices stay with the source."""
         if self.everything:
             return False
@@ -196,8 +203,11 @@ class Transfer:
             return True
         if not self.undoing:
             return False
-        # The shop came after the correction, or it sold both wines before.
-        return record is None or source.wine_id in record["offers"]
+        if record is not None:  # the shop may have sold both wines before
+            return source.wine_id in record["offers"]
+        prices = [event for event in source.events if not event.is_availability]
+        senders, moving_ids = find_senders(prices), self._list_moving_ids(key.merchant_id)
+        return not moving_ids or any(senders.get(event.event_id) not in moving_ids for event in prices)
 
     def _move_picture(self, shops: Sequence[ShopMove]) -> str:
         """Moves a picture of the bottle that leaves, unless the target has its own. Returns its URL."""

@@ -9,12 +9,14 @@ class CellarsConfig(AppConfig):
         from pricing import callbacks
         from winecellar.accounts import callbacks as accounts
         from winecellar.cellars import checks  # noqa: F401  (importing it registers them)
-        from winecellar.cellars.bottles import owned_wines, services
+        from winecellar.cellars.bottles import corrections, owned_wines
         from winecellar.cellars.household import invitations, personal_data
         from winecellar.cellars.json_link.services import revoke_link
         from winecellar.cellars.my_wines import site_search
 
-        callbacks.move_bottles.connect(services.move_to_wine)
+        callbacks.move_bottles.connect(corrections.move_to_wine)
+        callbacks.list_bottles_matched_by_name.connect(corrections.list_matched_by_name)
+        callbacks.match_bottles_again.connect(corrections.match_again)
         callbacks.list_owned_wines.connect(owned_wines.list_owned_wines)
         callbacks.open_own_wines.connect(site_search.open_own_wines)
         accounts.revoke_json_link.connect(revoke_link)

@@ -15,7 +15,7 @@ BOOKKEEPING = frozenset(
     {
         *("id", "cellar", "quantity", "on_order", "author", "created_at", "changed_at"),
         *("wine", "linked_by", "wants_wine", "guess", "declined_wines", "family_id", "match_keys", "matched_version"),
-        *("relative", "doubts_relative"),
+        *("relative", "doubts_relative", "merged_from"),
         *("keys", "file_values", "imported_by", "added_by"),
     }
 )

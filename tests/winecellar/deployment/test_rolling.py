@@ -253,6 +253,7 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
 
 
 ADDED_COLUMNS = (
+    "merged_from of cellars_bottle",
     *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
     "has_only_wines of pricing_cataloguesettings",
     "coverage of pricing_cataloguefile",

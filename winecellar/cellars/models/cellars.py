@@ -158,6 +158,9 @@ class Bottle(models.Model):
     doubts_relative = models.BooleanField(
         db_default=False, default=False, help_text="They had the price of `relative`, so we ask the owner about it."
     )
+    merged_from = models.TextField(
+        blank=True, default="", db_default="", help_text="The ID of its wine or relative before a merge, for an undo."
+    )
     declined_wines = ArrayField(models.TextField(), db_default=[], help_text="The IDs of guesses that were wrong.")
     family_id = models.UUIDField(
         null=True, help_text="That of their other vintages, for bottles without a wine or with a `relative`."

@@ -39,7 +39,13 @@ def match_renamed(cellar: Cellar, bottle_ids: Collection[int], *, keeps_choices:
     renamed = cellar.bottles.filter(pk__in=bottle_ids)
     if not keeps_choices:
         renamed.update(
-            wine=None, linked_by="", relative=None, doubts_relative=False, wants_wine=True, declined_wines=[]
+            wine=None,
+            linked_by="",
+            relative=None,
+            doubts_relative=False,
+            merged_from="",
+            wants_wine=True,
+            declined_wines=[],
         )
     take_over_matches(cellar, renamed.filter(FOLLOWS_NAME))
     match_changed_bottles(bottle_ids)

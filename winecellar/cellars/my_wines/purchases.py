@@ -21,7 +21,7 @@ from winecellar.cellars.my_wines.own_names import OwnName, group_names, is_other
 from winecellar.cellars.my_wines.shared_facts import OF_VINTAGE
 
 NAMING = ("name", "producer", "colour", "vintage", "non_vintage", "size_ml")
-MATCH = ("wine", "linked_by", "relative", "wants_wine", "declined_wines")
+MATCH = ("wine", "linked_by", "relative", "merged_from", "wants_wine", "declined_wines")
 CHOSEN_BY_OWNER = (
     Q(linked_by=MatchedBy.PERSON) | Q(relative__isnull=False) | Q(wants_wine=False) | ~Q(declined_wines=[])
 )
@@ -83,7 +83,7 @@ def _choose_source(row: Bottle, namesakes: Iterable[Bottle]) -> Bottle | None:
 def _copy_match(source: Bottle, row: Bottle) -> None:
     """Leaves the row's own vintage to matching, unless the source has the same."""
     row.wants_wine = source.wants_wine is not False
-    row.declined_wines = source.declined_wines
+    row.declined_wines, row.merged_from = source.declined_wines, source.merged_from
     row.wine_id, row.linked_by, row.relative_id = None, "", source.relative_id
     if source.linked_by != MatchedBy.PERSON:
         return
