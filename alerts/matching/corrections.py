@@ -16,7 +16,7 @@ from django.utils import timezone
 from alerts import services
 from alerts.cover.offers import AlertOffers
 from alerts.cover.wines import wines_of
-from alerts.decide.memories import copy_matches
+from alerts.decide.memories import MemoryWriter, copy_matches
 from alerts.decide.triggers import Occasion
 from alerts.matching.rechecks import recheck
 from alerts.models import Alert, AlertMatch, Notification, PageRequest
@@ -49,7 +49,8 @@ def move_alerts(
     """
     of_wines = Alert.objects.filter(wine__in=[source_id, target_id])
     matched_ids = list(AlertMatch.objects.filter(wine=source_id).values_list("alert", flat=True))
-    concerned = of_wines | Alert.objects.filter(pk__in=matched_ids)
+    of_target = AlertMatch.objects.filter(wine=target_id).values_list("alert", flat=True) if wrong_since else ()
+    concerned = of_wines | Alert.objects.filter(pk__in={*matched_ids, *of_target})
     list(concerned.select_for_update(no_key=True).order_by("pk").values_list("pk"))
     moving = of_wines.filter(wine=source_id)
     if ids is not None:
@@ -62,9 +63,20 @@ def move_alerts(
     if ids is None:
         unsent = Notification.objects.filter(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
         unsent.filter(alert__in=matched_ids, vintage=source_id, open_attempts=0).update(vintage=target_id)
+    if wrong_since:
+        _forget_in_searches([source_id, target_id], now)
     for wine_id in (source_id, target_id):
         _adjust(Alert.objects.filter(wine=wine_id), divided_shops, now, wrong_since)
     return moved
+
+
+def _forget_in_searches(wine_ids: Collection[str], now: datetime) -> None:
+    """Lets searches with a price find these wines anew, since they may have known one as the other."""
+    matches = AlertMatch.objects.filter(wine__in=wine_ids, alert__wine=None, alert__target__isnull=False)
+    memories = MemoryWriter(now)
+    memories.sum_up(matches.values_list("alert", flat=True))
+    matches.delete()
+    memories.write()
 
 
 def follow_vintages(messages: Sequence[Message]) -> None:

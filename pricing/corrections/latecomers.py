@@ -13,6 +13,7 @@ from uuid import UUID
 from django.db import transaction
 from django.db.models import Exists, OuterRef, Q
 
+from pricing import callbacks
 from pricing.listings.identifying import identify
 from pricing.listings.identifying.wines import describe, publish_regrouped
 from pricing.listings.recording import BY_MATCHER
@@ -76,6 +77,8 @@ def return_vintages(correction: Correction, *, now: datetime) -> None:
             moved.append(wine)
     if moved:
         describe(wines=moved, now=now)
+        for wine in moved:
+            callbacks.match_bottles_again(wine_id=wine.pk, except_ids=())
         publish_regrouped([source.pk, *(wine.pk for wine in members)], now=now)
 
 

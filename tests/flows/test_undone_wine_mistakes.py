@@ -91,14 +91,15 @@ def test_bottles_and_notes_have_their_wine_back_also_in_rows_that_were_split_off
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("mistake", ["merge", "move"])
 def test_a_listing_that_came_meanwhile_goes_to_the_wine_of_its_name(compare, mistake):
-    compare(mistake, [*SHOPS, ERR, ("send", "b", {GLORIA: 70}), ("send", "d", {TALBOT: 44}), UNDO])
+    shops = [*SHOPS, ("send", "c", {TALBOT: 47})]
+    compare(mistake, [*shops, ERR, ("send", "d", {TALBOT: 44}), ("send", "e", {GLORIA: 69}), UNDO])
 
 
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_vintage_that_came_meanwhile_goes_to_the_family_of_its_name(compare, mistake):
-    owned = ("buy", GLORIA, "page", "alice", 2018)
-    compare(mistake, [*SHOPS, owned, ERR, ("send", "a", {TALBOT: 45, NEW_TALBOT: 40}), UNDO])
+    owned = [("buy", GLORIA, how, how, 2018) for how in ("page", "typed")]
+    compare(mistake, [*SHOPS, *owned, ERR, ("send", "a", {TALBOT: 45, NEW_TALBOT: 40}), UNDO])
 
 
 @pytest.mark.expensive
@@ -111,6 +112,14 @@ def test_a_wine_that_really_came_back_while_its_listing_was_elsewhere_is_back_in
 
 def test_a_listing_that_returns_to_its_wine_is_not_back_in_stock(compare):
     compare("move", [*SHOPS, ("watch", TALBOT, "back"), ERR, ("wait", 2), UNDO])
+
+
+@pytest.mark.cases(1)
+@pytest.mark.parametrize("later_price", [44, 48])
+def test_a_search_is_met_by_its_own_wine(compare, later_price):
+    meanwhile = [("send", "a", {TALBOT: SOLD_OUT}), ("send", "a", {TALBOT: 44})]
+    steps = [*SHOPS, ("watch", TALBOT, "search", 46), ERR, *meanwhile, UNDO]
+    compare("merge", steps, [("send", "a", {TALBOT: later_price})])
 
 
 def test_a_price_of_the_other_wine_does_not_keep_back_the_email_about_a_further_drop(compare):

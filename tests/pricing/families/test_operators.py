@@ -6,6 +6,7 @@ from django.utils import timezone
 from alerts.models import Alert
 from jobs.admin.base import change_url
 from pricing.corrections import services
+from pricing.corrections.families import join
 from pricing.models import Correction, Listing, Wine
 from tests.helpers import cast
 from tests.helpers.families.shops import ask, families, operator, sell, signed_in, subjects, wine_of, words
@@ -111,3 +112,17 @@ def test_a_near_name_is_listed_with_its_price_and_sends_nothing_until_it_is_merg
     operator().post(f"/admin/pricing/correction/merge/{wine_of(own).pk}/", {"absorb": wine_of(near).pk})
     assert subjects() == [f"{own} is $24.00 at Shop b, below your $25.00"]
     assert "Similar wines" not in words(f"/wines/{wine_of(own).pk}")
+
+
+@pytest.mark.parametrize("is_joined_to_target", [True, False])
+def test_undoing_a_merge_undoes_the_automatic_join_of_the_two_families(is_joined_to_target):
+    older, other = "Château d'Orvanne 2011", "Château Gloria 2016"
+    sell("a", {MINE: 468, older: 344})
+    sell("b", {other: 400})
+    before, now = families(), timezone.now()
+    merge = services.merge(wine_id=wine_of(MINE).pk, into_id=wine_of(other).pk, now=now)
+    moving, staying = (older, other) if is_joined_to_target else (other, older)
+    join(wine_id=wine_of(moving).pk, other_id=wine_of(staying).pk, now=now)
+    Correction.objects.filter(kind=Correction.Kind.JOIN).update(is_automatic=True)
+    services.undo(correction_id=merge.pk, now=now)
+    assert families() == before
