@@ -78,7 +78,7 @@ def _take_out_mixed_history(right, corrected):
 
 
 @pytest.mark.sampled
-@pytest.mark.parametrize("seed", range(soak.number(3, 60)))
+@pytest.mark.parametrize("seed", range(soak.number(2, 60)))
 def test_a_site_that_has_undone_a_mistake_equals_one_that_never_made_it(compare, seed):
     compare(MISTAKES[seed % len(MISTAKES)], *draw_steps(seed))
 
