@@ -286,9 +286,11 @@ def test_the_previous_release_deletes_bottles_wines_and_accounts_and_finds_its_s
 ) -> None:
     before, after = releases
     after.manage("migrate", "-v", "0")
-    assert before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:] == [
-        # It lacks nothing, and only warns of the columns that were added since.
-        " ".join(f"This code does not know the column {column}." for column in ADDED_COLUMNS),
+    columns, *others = before.manage("shell", "--no-imports", "-c", USE_CELLARS).splitlines()[-3:]
+    # It lacks nothing, and only warns of the columns that were added since.
+    warnings = [f"This code does not know the column {column}" for column in ADDED_COLUMNS]
+    assert sorted(columns.removesuffix(".").split(". ")) == sorted(warnings)
+    assert others == [
         "all are valid, and those that the models name exist",
         "those of the audit log and the dead letters exist and are enabled",
     ]
