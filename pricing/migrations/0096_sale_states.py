@@ -28,7 +28,7 @@ WHEN (NEW.state <> CASE WHEN NEW.withdrawn_at IS NULL THEN 'on_sale'
 EXECUTE FUNCTION pricing_fill_offer_state();
 """
 LISTING_STATE = """
-CREATE FUNCTION pricing_fill_listing_state() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+CREATE FUNCTION pricing_fill_listing_state() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     NEW.state_since := coalesce(NEW.occurred_at, NEW.created_at);
     NEW.last_price := CASE WHEN NEW.price IS NULL THEN OLD.price END;
@@ -78,24 +78,24 @@ END $$;
 CREATE TRIGGER pricing_fill_file_flags BEFORE UPDATE OF coverage ON pricing_cataloguefile FOR EACH ROW
 WHEN (NEW.settings IS NOT NULL) EXECUTE FUNCTION pricing_fill_file_flags();
 """
-# Moves the rows of pricing_missingrow to their listings. Those that a report has warned of stay for a backfill.
+# Copies the rows of pricing_missingrow to their listings, once for each change that 0.15.0 makes to them.
 TAKE_MISSING_ROWS = """
-CREATE FUNCTION pricing_take_missing_rows() RETURNS void LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+ALTER TABLE pricing_missingrow ADD COLUMN taken_as text;
+
+CREATE FUNCTION pricing_take_missing_rows() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
-    WITH moved AS (
-        DELETE FROM pricing_missingrow WHERE lapses_at IS NULL RETURNING *
-    ), missing AS (
-        SELECT * FROM moved UNION ALL SELECT * FROM pricing_missingrow WHERE lapses_at IS NOT NULL
+    WITH missing AS (
+        UPDATE pricing_missingrow SET taken_as = concat_ws(' ', extract(epoch FROM since), price, is_sent_apart)
+        WHERE taken_as IS DISTINCT FROM concat_ws(' ', extract(epoch FROM since), price, is_sent_apart) RETURNING *
     ), found AS (
         SELECT l.id, m.since, m.price, m.is_sent_apart,
                NOT l.in_file AND (l.price IS NULL OR NOT m.is_sent_apart) AS is_missing,
                NOT l.in_file AND l.price IS NULL AND l.occurred_at = m.since AS has_ended_then
         FROM missing m JOIN pricing_listing l USING (merchant_id, source_id)
-        WHERE m.lapses_at IS NULL OR l.price IS NOT NULL AND l.missing_since IS NULL
     )
     UPDATE pricing_listing l
     SET is_sent_apart = l.is_sent_apart OR f.is_sent_apart,
-        missing_since = CASE WHEN is_missing THEN since ELSE missing_since END,
+        missing_since = coalesce(missing_since, CASE WHEN is_missing THEN since END),
         state = CASE WHEN has_ended_then THEN 'unconfirmed' ELSE state END,
         reason = CASE WHEN has_ended_then IS NOT TRUE THEN reason
                       WHEN f.price IS NULL THEN 'missing' ELSE 'missing_from_part' END,

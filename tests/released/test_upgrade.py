@@ -97,7 +97,7 @@ GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
     *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
-# Tables and columns that an upgrade empties or drops on purpose, with the reason.
+# Tables and columns that an upgrade fills, empties or drops on purpose, with the reason.
 DISCARDED = {
     "cellars_bottlefacts": "a cache, which cellars_rowfacts has replaced",
     "cellars_nightprice": "the prices that one night has frozen for itself, which cellars_frozenprice has replaced",
@@ -106,6 +106,7 @@ DISCARDED = {
     "alerts_alertmatch.event_id": "the event of that news, which is checked again with the offers of now",
     "alerts_alertmatch.merchant_id": "the merchant of that event",
     "alerts_alertmatch.merchant_name": "a copy of a merchant's name, which nothing shows",
+    "pricing_listing.missing_since": "keeps its values, and gains those of pricing_missingrow.since",
     "pricing_specialoffer.id": "nothing refers to it, and an offer gets a new one if a plain offer has the same",
 }
 SIGNING_SECRET = "made-up-secret-of-the-sample-shops"

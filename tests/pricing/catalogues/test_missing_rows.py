@@ -405,6 +405,7 @@ def test_an_upgrade_ends_the_offers_that_a_report_has_warned_of(send):
     execute(warned, [cast.merchant().pk, at(24), at(24 * 31)])
     CatalogueSettings.objects.update(absent="lapse")
     call_command("run_job", "unsupported-offers")
+    execute("DELETE FROM pricing_missingrow")  # no model has it, so nothing else empties it
     assert (gone(), Listing.objects.get(source_id="sku-10").price) == ([10], None)
 
 

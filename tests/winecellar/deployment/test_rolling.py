@@ -279,7 +279,7 @@ def test_each_release_continues_the_price_lists_of_the_other(
         assert count("anyoffer", "state") == {("on_sale", 5), ("unconfirmed", 5)}
         assert ("missing_from_part", 31, 4) in count("listing", "reason, last_price")
 
-        send(after, range(2010, 2014))
+        send(after, range(2010, 2015))
         assert count("cataloguefile", "coverage, shrunken") == {("whole", False, 2), ("unsure", True, 2)}
         send(before, range(2010, 2020))
         assert count("listing", "state") == count("anyoffer", "state") == {("on_sale", 10)}
@@ -292,6 +292,7 @@ ADDED_COLUMNS = (
     "coverage of pricing_cataloguefile",
     *(f"{column} of pricing_listing" for column in ("is_sent_apart", "last_price", "reason", "state", "state_since")),
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
+    "taken_as of pricing_missingrow",
     "system_id of pricing_sitemappage",
 )
 # Deleting a wine or an account visits every table that the release's models know.

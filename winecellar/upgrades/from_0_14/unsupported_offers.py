@@ -14,7 +14,7 @@ from pricing.models import AnyOffer, HeldPrice, Merchant
 from pricing.offers.services import lapse_offers
 from pricing.sale_states import EndReason
 
-# No model has this table. `pricing_take_missing_rows()` leaves these rows in it.
+# No model has this table. Its rows have given their listings a `missing_since`.
 WARNED_OF = """
 SELECT merchant_id, array_agg(source_id) FROM pricing_missingrow JOIN pricing_cataloguesettings USING (merchant_id)
 WHERE lapses_at IS NOT NULL AND absent IN ('lapse', 'withdraw') GROUP BY merchant_id
