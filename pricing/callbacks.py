@@ -16,7 +16,8 @@ from uuid import UUID
 from django.db.models import QuerySet
 
 from jobs.lib.callbacks import Callback
-from pricing.models import Wine
+from pricing.models import Merchant, Wine
+from pricing.offers.price_steps import ObservedPrice
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +35,15 @@ class StockCount:
     currency: str
     is_new: bool
     since: datetime | None = None
+
+
+class CorrectedPrices(NamedTuple):
+    """The prices of a merchant's offer, oldest first, as we had read them and with an operator's corrected answer."""
+
+    wine_id: str
+    terms: str
+    wrong: Sequence[ObservedPrice]
+    right: Sequence[ObservedPrice]
 
 
 class PersonsWine(NamedTuple):
@@ -132,6 +142,14 @@ def move_alerts(
 @Callback
 def correct_page_alerts(*, user_id: int, source_id: str, target_id: str, factor: int) -> None:
     """Moves the alerts of a private wine whose prices were too low by the factor. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def correct_alerts(
+    *, merchant: Merchant, corrected: Sequence[CorrectedPrices], is_tax_corrected: bool, now: datetime
+) -> None:
+    """Makes alerts count from the corrected prices of a merchant's lists. Connected by alerts."""
     raise NotImplementedError
 
 

@@ -41,6 +41,7 @@ READ_PAGE = "read_page"  # a command: read a product page that a user added for 
 
 CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed
 READ_AGAIN = "columns"  # its value if a price list was misread. Otherwise that is the ID of an operator's correction
+READ_AGAIN_FOR_HISTORY = "history"  # its value on an earlier price of such a list, which changes no offer on sale
 # On the events of an offer that lapses, and of its return: when we ended it, by our clock.
 LAPSE_ATTRIBUTE = "lapsed"
 AFTER_LAPSE_ATTRIBUTE = "after_lapse"  # on the event of a lapsed offer that turns out to be sold out

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, fields
+from datetime import datetime
 from enum import StrEnum, auto
 from typing import Any
 
@@ -15,7 +16,6 @@ STORED_AS = {
     "is_read_anew": "read_anew",
     "is_correction": "correction",
     "is_corrected_copy": "corrected_copy",
-    "corrects_amounts": "corrected_amounts",
 }
 
 
@@ -45,6 +45,7 @@ class ImportSettings:
     smallest_share: int = 66
     short_files: str = ""
     take_broken: bool = False
+    answers_since: str | None = None  # in ISO 8601
 
     # What the download has found
     source: int | None = None  # the followed shop
@@ -60,7 +61,7 @@ class ImportSettings:
     is_read_anew: bool = False  # these rules have changed
     is_correction: bool = False  # a person has changed how the merchant's columns are read
     is_corrected_copy: bool = False  # it is such a correction, with the same content
-    corrects_amounts: bool = False  # it is such a correction, of the currency or the decimal sign
+    corrects_prices: bool = False  # it is such a correction, of an answer about the prices
 
     # For its report
     question: str = ""  # the first one that is open
@@ -69,6 +70,11 @@ class ImportSettings:
     @property
     def keeps_missing_rows(self) -> bool:
         return self.absent in ("keep", "report")
+
+    @property
+    def corrects_since(self) -> datetime | None:
+        """Returns the time of the first list that changed answers hold for, if an operator has said it."""
+        return datetime.fromisoformat(self.answers_since) if self.answers_since else None
 
     @classmethod
     def from_json(cls, stored: Mapping[str, Any]) -> ImportSettings:

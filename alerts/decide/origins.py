@@ -47,7 +47,7 @@ def find_event(
     own = price_events.get(offer.event_id)
     for trigger in triggers:
         event = price_events.get(trigger.offer.price_event_id) if trigger.offer else None
-        if event is None or event is own or event.key != offer.conditions.key:
+        if event is None or event is own or event.is_read_again or event.key != offer.conditions.key:
             continue
         if event.is_return:
             return event._replace(old_price=event.old_price or event.price)

@@ -120,6 +120,8 @@ def _find_trigger_of_wines(
     # Its check will see these prices. But that of an alert with matches may have passed this wine already.
     if alert.is_pending and (not alert.has_matches or (best and best.origin is PriceOrigin.INDEX)):
         return None
+    if alert.kind == Alert.Kind.PERCENT:  # its target may be from a misread price; matching/misread_lists.py checks it
+        triggers = [each for each in triggers if not (each.offer and each.offer.is_read_again)]
     if not alert.has_matches and not (alert.target and memory.is_met):  # matching/corrections.py adjusts these
         triggers = [each for each in triggers if each.occasion is not Occasion.CORRECTION or _may_meet(alert, each)]
     return triggers[0] if triggers else None

@@ -22,7 +22,7 @@ from alerts.report.gathering import WaitRule, report_new
 from alerts.report.waiting import request_all_reports, request_unfinished_reports
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
-from pricing.events import is_part_of_list
+from pricing.events import CORRECTION_ATTRIBUTE, READ_AGAIN_FOR_HISTORY, is_part_of_list
 
 
 @gc_disabled()
@@ -34,6 +34,7 @@ def match(messages: Sequence[Message]) -> None:
 
 
 def _decide_and_report(messages: Sequence[Message], now: datetime) -> None:
+    messages = [each for each in messages if each.attributes.get(CORRECTION_ATTRIBUTE) != READ_AGAIN_FOR_HISTORY]
     triggers = [read_trigger(message) for message in messages]
     cover = alerts_covering({trigger.wine_id for trigger in triggers})
     if not cover.wine_ids:

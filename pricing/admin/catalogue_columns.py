@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 from typing import Any
 
 from django.contrib import admin, messages
@@ -13,10 +14,11 @@ from django.utils import timezone
 
 from jobs.admin.base import redirect_to_record
 from pricing import labels
-from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers import changed_answers, column_choices
+from pricing.catalogues.answers import labels as answers_labels
 from pricing.catalogues.answers.sheet_form import SheetForm, select_sheets
 from pricing.catalogues.reports import sheet_summaries
-from pricing.catalogues.rows.row_source import FileRefusedError, load_settings
+from pricing.catalogues.rows.row_source import FileRefusedError, imported_files, load_settings
 from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
 
@@ -40,12 +42,20 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
     has_other_sheets = len(shown) < len(sheets)
     is_saving = data is not None and "show" not in data
     error = trial_error = ""
+    since_choices: list[tuple[str, str]] = []
     if data is not None and not all([form.is_valid() for form in sheet_forms]):  # noqa: C419  (all show their errors)
         error = labels.COLUMNS_NOT_SAVED if is_saving else labels.COLUMNS_NOT_SHOWN
     elif not is_saving:
         trial_error = _try_out(file, sheet_forms)
     elif has_other_sheets or any(_collect_choices(sheet_forms).values()):
-        return _save(model_admin, request, file, sheet_forms)
+        alike = _find_lists_in_question(file, sheet_forms)
+        since_choices, since = changed_answers.list_choices(alike), request.POST.get("since", "")
+        if len(since_choices) == 1:
+            return _save(model_admin, request, file, sheet_forms, since=None)
+        if since in dict(since_choices):
+            since_at = changed_answers.time_of_choice(since, alike, next_at=timezone.now())
+            return _save(model_admin, request, file, sheet_forms, since=since_at)
+        error = answers_labels.SINCE_MISSING
     else:
         error = labels.NO_SHEET_CHOSEN
     context = {
@@ -58,12 +68,26 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         "seen_hash": request.POST.get("seen_hash") or column_choices.hash_choices(stored),
         "error": error,
         "trial_error": trial_error,
+        "since_choices": since_choices,
+        "since_question": answers_labels.SINCE_WHEN,
     }
     return TemplateResponse(request, "admin/pricing/cataloguefile/columns.html", context)
 
 
 def _collect_choices(sheet_forms: Sequence[SheetForm]) -> column_choices.Choices:
     return {form.sheet["name"]: form.choice(form.answer) for form in sheet_forms}
+
+
+def _find_lists_in_question(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> list[CatalogueFile]:
+    """Returns the sent lists that were read with an answer about prices which the forms replace, if several."""
+    lists = list(imported_files(file.merchant_id)[:2])
+    if len(lists) < 2 or not file.is_sent:
+        return []
+    last = lists[0]
+    sheets = [changed_answers.describe_choice(form.sheet["name"], form.choice(form.answer)) for form in sheet_forms]
+    if not changed_answers.find_changed(last.read_with, sheets, last):
+        return []
+    return changed_answers.find_read_alike(file.merchant_id, last.read_with, sheets)
 
 
 def _try_out(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) -> str:
@@ -93,13 +117,20 @@ def _leaves_rows_waiting(file: CatalogueFile, sheet_forms: Sequence[SheetForm]) 
 
 
 def _save(
-    model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile, sheet_forms: Sequence[SheetForm]
+    model_admin: admin.ModelAdmin[Any],
+    request: HttpRequest,
+    file: CatalogueFile,
+    sheet_forms: Sequence[SheetForm],
+    *,
+    since: datetime | None,
 ) -> HttpResponse:
     source = PriceSource.objects.filter(pk=file.read_with.source or 0).first()
     leaves_rows_waiting = _leaves_rows_waiting(file, sheet_forms)
     seen_hash = request.POST.get("seen_hash", "")
     try:
-        again = column_choices.choose(file, _collect_choices(sheet_forms), now=timezone.now(), seen_hash=seen_hash)
+        again = column_choices.choose(
+            file, _collect_choices(sheet_forms), now=timezone.now(), seen_hash=seen_hash, since=since
+        )
     except column_choices.ChoicesChangedError:
         model_admin.message_user(request, labels.COLUMNS_CHANGED_MEANWHILE, messages.ERROR)
         return redirect(request.get_full_path())

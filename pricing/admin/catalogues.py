@@ -22,6 +22,8 @@ from pricing import labels
 from pricing.admin.catalogue_columns import choose_columns
 from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import files
+from pricing.catalogues.answers import changed_answers, column_choices
+from pricing.catalogues.answers import labels as answers_labels
 from pricing.catalogues.importing import importer
 from pricing.catalogues.missing import parts
 from pricing.catalogues.reports import report, sheet_summaries
@@ -31,6 +33,7 @@ from pricing.following.sources.selectors import describe_missing_worker
 from pricing.models import CatalogueFile, CatalogueSettings
 
 REFRESH_SECONDS = 2
+ANSWERS = (*changed_answers.PRICE_SETTINGS, "columns", "chosen_columns")  # of CatalogueSettings
 
 
 class UploadForm(forms.ModelForm):  # type: ignore[type-arg]
@@ -166,19 +169,33 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
 
 
 class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
-    """Refuses settings that the readers do not support, at their field."""
+    """Refuses settings that the readers do not support, at their field. Asks since when a changed answer holds."""
+
+    since = forms.ChoiceField(
+        label=answers_labels.SINCE_WHEN,
+        help_text=f"{answers_labels.SINCE_IN_SETTINGS} {answers_labels.SINCE_HELP}",
+        widget=forms.RadioSelect,
+        required=False,
+    )
 
     class Meta:
         model = CatalogueSettings
         fields = (
             *("merchant", "format", "encoding", "delimiter", "decimal_sign", "unit", "currency", "tax", "columns"),
-            *("chosen_columns", "open_end", "absent", "smallest_share", "short_files", "take_broken"),
+            *("chosen_columns", "since", "open_end", "absent", "smallest_share", "short_files", "take_broken"),
         )
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         if "delimiter" in self.fields:  # not for staff who may only view the settings
             self.fields["delimiter"].strip = False  # type: ignore[attr-defined]  # it may be a tab
+        self.lists = _list_sent_files(self.instance)
+        if "since" in self.fields:
+            choices = changed_answers.list_choices(self.lists, for_next=answers_labels.FROM_NEXT_LIST)
+            self.fields["since"].choices = choices  # type: ignore[attr-defined]
+
+    def changes_answer(self) -> bool:
+        return bool(self.lists) and any(name in self.changed_data for name in ANSWERS)
 
     def clean_columns(self) -> Any:
         return self.cleaned_data["columns"] or {}
@@ -190,12 +207,24 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
         cleaned = super().clean() or {}
         if not self.errors:
             merchant = cleaned.get("merchant") or self.instance.merchant  # read-only once the settings exist
+            values = {name: value for name, value in cleaned.items() if name != "since"}
             try:
-                row_source.file_settings(CatalogueSettings(**cleaned | {"merchant": merchant}))
+                row_source.file_settings(CatalogueSettings(**values | {"merchant": merchant}))
             except (ValueError, TypeError, AttributeError) as error:
                 field, _, reason = str(error).partition(": ")
                 self.add_error(*((field, reason) if field in self.fields else ("columns", str(error))))
+        if not self.errors and self.changes_answer() and not cleaned.get("since"):
+            self.add_error("since", answers_labels.SINCE_MISSING)
         return cleaned
+
+
+def _list_sent_files(stored: CatalogueSettings | None) -> list[CatalogueFile]:
+    """Returns the merchant's imported files, newest first, unless its last one is the list of a followed shop."""
+    if stored is None or not stored.pk:
+        return []
+    imported = row_source.imported_files(stored.pk).only("name", "as_of", "is_copy", "settings")
+    last = imported.first()
+    return list(imported.exclude(settings__has_key="source")) if last and last.is_sent else []
 
 
 @admin.register(CatalogueSettings)
@@ -207,6 +236,19 @@ class CatalogueSettingsAdmin(EditingAdmin):
     def get_readonly_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
         return ("merchant",) if obj else ()
 
+    def get_fields(self, request: HttpRequest, obj: Any = None) -> list[Any]:
+        is_asked = self.has_change_permission(request, obj) and bool(_list_sent_files(obj))
+        return [name for name in super().get_fields(request, obj) if is_asked or name != "since"]
+
     def save_model(self, request: HttpRequest, obj: CatalogueSettings, form: Any, change: bool) -> None:
+        now, since = timezone.now(), form.cleaned_data.get("since")
+        if form.changes_answer():
+            obj.answers_since = changed_answers.time_of_choice(since, form.lists, next_at=now)
         super().save_model(request, obj, form, change)
+        if form.changes_answer() and since != changed_answers.NEXT:
+            last = CatalogueFile.objects.get(pk=form.lists[0].pk)
+            if again := column_choices.read_again(last, now=now):
+                self.message_user(request, answers_labels.READING_AGAIN.format(name=again.name))
+            else:
+                self.message_user(request, answers_labels.WAITS_FOR_LIST, messages.WARNING)
         transaction.on_commit(lambda: parts.restore(obj.merchant, now=timezone.now()))  # it commits in chunks

@@ -96,17 +96,24 @@ def import_again(file: CatalogueFile, *, as_of: datetime, now: datetime) -> Cata
     """
     is_in_use = file.is_sent and file.status not in CatalogueFile.FINISHED
     with transaction.atomic():
-        again = copy(file, as_of=as_of, now=now, keeps_content=is_in_use)
+        again = copy(file, as_of=as_of, now=now, keeps_content=is_in_use, is_copy=file.is_sent)
         if again:
             queue_import(again)
     return again
 
 
-def copy(file: CatalogueFile, *, as_of: datetime, now: datetime, keeps_content: bool) -> CatalogueFile | None:
-    """Returns a new file with the same content and settings, or None if the content has been deleted."""
+def copy(
+    file: CatalogueFile, *, as_of: datetime, now: datetime, keeps_content: bool, is_copy: bool
+) -> CatalogueFile | None:
+    """Returns a new file with the same content and settings, or None if the content has been deleted.
+
+    `is_copy`: the merchant has not sent it again.
+    """
     with transaction.atomic():
         same = {name: getattr(file, name) for name in ("merchant", "name", "sha256", "bytes", "charset", "settings")}
-        new = CatalogueFile.objects.create(**same, as_of=as_of, received_at=now, status=Status.UPLOADED)
+        new = CatalogueFile.objects.create(
+            **same, as_of=as_of, received_at=now, status=Status.UPLOADED, is_copy=is_copy
+        )
         if keeps_content:
             pieces = execute(COPY_PIECES, {"copy": new.pk, "file": file.pk})
         else:
@@ -115,6 +122,14 @@ def copy(file: CatalogueFile, *, as_of: datetime, now: datetime, keeps_content: 
             transaction.set_rollback(True)
             return None
     return new
+
+
+def date_as_original(file: CatalogueFile) -> None:
+    """Gives an imported copy the time at which its content arrived, so that it is no sign of life of its merchant."""
+    originals = select_sent().filter(merchant=file.merchant_id, sha256=file.sha256, is_copy=False, pk__lt=file.pk)
+    if original := originals.order_by("-pk").first():
+        file.received_at = original.received_at
+        file.save(update_fields=["received_at"])
 
 
 def queue_import(file: CatalogueFile) -> None:

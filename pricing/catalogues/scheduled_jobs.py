@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from django.conf import settings
-from django.db.models import Max, Q, QuerySet
+from django.db.models import Exists, Max, OuterRef, Q, QuerySet
 
 from jobs.downtime.running_time import read_downtimes
 from jobs.lib import database
@@ -40,6 +40,9 @@ def purge(run: Run) -> None:
 def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
     before = read_downtimes().before(now, settings.CATALOGUE_RETENTION)
     old = CataloguePiece.objects.filter(file__status__in=CatalogueFile.FINISHED, file__received_at__lt=before)
+    # A corrected answer reads these again, often months later. There are few, since a person uploads each.
+    uploaded = CatalogueFile.objects.filter(status=Status.DONE, preview__isnull=False, is_copy=False)
+    old = old.exclude(Exists(uploaded.filter(merchant=OuterRef("file__merchant"), sha256=OuterRef("file__sha256"))))
     return old.exclude(file__in=_last_lists()).order_by("file", "number")
 
 

@@ -52,16 +52,22 @@ class WinePriceEvent(NamedTuple):
 
 def find_events(wine_id: str) -> list[WinePriceEvent]:
     """Returns all events that belong to a wine now, oldest first. Lock the wine, so that it gets no new ones."""
-    keys = {wine_id, *MovedPrice.objects.filter(wine_id=wine_id).values_list("logged_wine_id", flat=True).distinct()}
+    return find_events_by_wine([wine_id])[wine_id]
+
+
+def find_events_by_wine(wine_ids: Collection[str]) -> dict[str, list[WinePriceEvent]]:
+    """Does the same as `find_events` for several wines."""
+    moved_here = MovedPrice.objects.filter(wine_id__in=wine_ids)
+    keys = {*wine_ids, *moved_here.values_list("logged_wine_id", flat=True).distinct()}
     moved = MovedPrice.objects.filter(logged_wine_id__in=keys).in_bulk()
     # The queue is read first: an event that leaves it meanwhile is then in the history.
     found = [*_queued_events(keys), *_stored_events(keys)]
-    events = {}
+    events: dict[str, dict[str, WinePriceEvent]] = {wine_id: {} for wine_id in wine_ids}
     for key, event in found:
-        now = moved.get(event.event_id) or MovedPrice(wine_id=key)
-        if now.wine_id == wine_id:
-            events[event.event_id] = event._replace(terms=now.terms or event.terms)
-    return sorted(events.values(), key=lambda event: event.at)
+        now = moved.get(event.event_id)
+        if (wine_id := now.wine_id if now else key) in events:
+            events[wine_id][event.event_id] = event._replace(terms=(now and now.terms) or event.terms)
+    return {wine_id: sorted(each.values(), key=lambda event: event.at) for wine_id, each in events.items()}
 
 
 def _queued_events(keys: Collection[str]) -> Iterator[tuple[str, WinePriceEvent]]:
@@ -122,6 +128,13 @@ def set_terms(event_ids: Iterable[str], *, wine_id: str, terms: str) -> None:
     _move_rows([wine_id])
 
 
+def delete_removed(wine_ids: Collection[str]) -> None:
+    """Deletes the rows of these wines' removed prices and returns."""
+    removed = RemovedPrice.objects.filter(wine_id__in=wine_ids).values("event_id")
+    PriceHistory.objects.filter(wine__in=wine_ids, event_id__in=removed).delete()
+    Availability.objects.filter(wine__in=wine_ids, event_id__in=removed).delete()
+
+
 def lock() -> None:
     """Makes moves and rebuilds of the history wait for each other, until the transaction ends."""
     take_lock("moved prices")
@@ -153,6 +166,7 @@ def following_corrections(handle: Apply) -> Apply:
         receivers = MovedPrice.objects.filter(logged_wine_id__in=corrected).values_list("wine_id", flat=True)
         wine_ids = sorted(corrected | set(receivers.distinct()))
         _move_rows(wine_ids)
+        delete_removed(wine_ids)
         daily_store.rebuild(wine_ids)
         reduction_store.forget_wines(wine_ids)
 

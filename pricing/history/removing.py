@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import datetime
 
 from django.db import transaction
-from django.db.models import QuerySet
 
+from jobs.lib.database import execute
 from pricing.history import daily_store, reduction_store
+from pricing.history.moved_prices import WinePriceEvent, delete_removed
 from pricing.history.price_history import PRICE_COLUMNS
 from pricing.models import AnyOffer, PriceHistory, RemovedPrice
 
@@ -34,18 +35,30 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
                 f"{current.event_id} is the current price of {current.merchant_id}. "
                 "Ask the merchant to send the right price first."
             )
-        return remove_selected(found, now=now)
+        rows = found.order_by("observed_at").values(*REMOVED_FIELDS)
+        removed = [RemovedPrice(removed_at=now, **row) for row in rows]
+        _remove(removed)
+        return removed
 
 
-def remove_selected(prices: QuerySet[PriceHistory], *, now: datetime) -> list[RemovedPrice]:
-    """Removes prices of any wines that are not current. Call it in a transaction."""
-    removed = [RemovedPrice(removed_at=now, **row) for row in prices.order_by("observed_at").values(*REMOVED_FIELDS)]
+def remove_events(events: Iterable[tuple[str, WinePriceEvent]], *, now: datetime) -> None:
+    """Removes prices and returns, each with its wine's ID, also if they are still queued. Call it in a transaction."""
+    removed = []
+    for wine_id, event in events:
+        assert event.price_usd is not None
+        same = ("event_id", "merchant_id", "terms", "price_usd", "native_price", "native_currency", "late")
+        values = {name: getattr(event, name) for name in same}
+        removed.append(RemovedPrice(wine_id=wine_id, observed_at=event.at, removed_at=now, **values))
+    _remove(removed)
+
+
+def _remove(removed: Sequence[RemovedPrice]) -> None:
     wine_ids = sorted({row.wine_id for row in removed})
-    RemovedPrice.objects.bulk_create(removed, ignore_conflicts=True)
-    PriceHistory.objects.filter(wine__in=wine_ids, event_id__in=[row.event_id for row in removed]).delete()
+    RemovedPrice.objects.bulk_create(removed, ignore_conflicts=True, batch_size=1_000)
+    execute(daily_store.LOCK_FOR_REBUILD)  # as the history's handler does, before it deletes such rows
+    delete_removed(wine_ids)
     daily_store.rebuild(wine_ids)
     reduction_store.forget_wines(wine_ids)
-    return removed
 
 
 def restore_prices(*, wine_id: str, event_ids: Sequence[str]) -> list[RemovedPrice]:

@@ -9,7 +9,8 @@ from typing import Any
 from django import forms
 from django.forms.boundfield import BoundField
 
-from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers import changed_answers, column_choices
+from pricing.catalogues.answers import labels as answers_labels
 from pricing.catalogues.answers.column_choices import SheetChoice
 from pricing.catalogues.answers.sheet_form import REQUIRED, SheetForm, StoredSheet, select_sheets
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
@@ -139,6 +140,33 @@ class PriceQuestionsForm(forms.Form):
         return not all(field.initial for field in self.fields.values() if field.required)
 
 
+class SinceForm(forms.Form):
+    """Asks whether a changed answer corrects earlier lists. It has no field if there is nothing to choose."""
+
+    def __init__(self, data: Any, *, file: CatalogueFile) -> None:
+        super().__init__(data)
+        assert file.preview is not None
+        alike = previews.find_lists_in_question(file)
+        choices = changed_answers.list_choices(alike, for_next="" if file.is_copy else answers_labels.FROM_THIS_LIST)
+        self.saved = file.preview.get("since", "") if file.preview.get("since") in dict(choices) else ""
+        if alike and len(choices) > 1:
+            self.fields["since"] = forms.ChoiceField(
+                label=answers_labels.SINCE_WHEN,
+                help_text=answers_labels.SINCE_HELP,
+                choices=choices,
+                widget=forms.RadioSelect,
+                initial=self.saved,
+                required=False,  # the operator may be taking the change back
+            )
+
+    def is_open(self) -> bool:
+        return bool(self.fields) and not self.saved
+
+    def changed_answer(self) -> str:
+        answer: str = self.cleaned_data.get("since", "")
+        return "" if answer == self.saved else answer
+
+
 def lacks_many_rows(result: DraftResult, stored: CatalogueSettings) -> bool:
     return result.kept * 100 < result.listed * stored.smallest_share
 
@@ -153,6 +181,7 @@ class PreviewForms:
         self.all_sheets = file.sheets or []
         self.numbers = select_sheets(self.all_sheets, sheet)
         self.prices = PriceQuestionsForm(data, result=result, stored=self._stored)
+        self.since = SinceForm(data, file=file)
         self.lacks_many_rows = lacks_many_rows(result, self._stored)
         self.sheets = []
         for number in self.numbers:
@@ -163,7 +192,7 @@ class PreviewForms:
         self._has_result = result.rows > 0
 
     def is_valid(self) -> bool:
-        results = [form.is_valid() for form in (self.prices, *self.sheets)]  # all show their errors
+        results = [form.is_valid() for form in (self.prices, self.since, *self.sheets)]  # all show their errors
         return all(results)
 
     def has_other_sheets(self) -> bool:
@@ -176,7 +205,9 @@ class PreviewForms:
 
     def is_open(self) -> bool:
         """Returns whether a question has to be answered before the list can be published."""
-        return not self._has_result or self.prices.is_open() or any(map(_has_open_question, self.all_sheets))
+        if not self._has_result or self.prices.is_open() or self.since.is_open():
+            return True
+        return any(map(_has_open_question, self.all_sheets))
 
     def has_questions(self) -> bool:
         """Returns whether a question is open, or has been put off."""

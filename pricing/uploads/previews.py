@@ -25,6 +25,7 @@ from jobs.tasks.api import task
 from jobs.tasks.work import work_of_task
 from pricing import labels as pricing_labels
 from pricing.catalogues import files
+from pricing.catalogues.answers import changed_answers
 from pricing.catalogues.answers.column_choices import CHOICE_FIELDS
 from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, read_currency
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row
@@ -102,10 +103,21 @@ def select_valid_answers(draft: CatalogueFile, stored: CatalogueSettings) -> dic
     return {name: value for name, value in draft.preview["answers"].items() if name not in replaced}
 
 
+def find_lists_in_question(draft: CatalogueFile) -> list[CatalogueFile]:
+    """Returns the imported lists that were read with an answer which the draft replaces, newest first."""
+    last = row_source.imported_files(draft.merchant_id).first()
+    if last is None or not draft.is_draft:
+        return []
+    answered = row_source.snapshot_settings(answered_settings(draft))
+    if not changed_answers.find_changed(answered, draft.sheets, last):
+        return []
+    return changed_answers.find_read_alike(draft.merchant_id, answered, draft.sheets)
+
+
 def hash_preview(file: CatalogueFile) -> str:
     """Returns a value that changes with the answers or the offers that the file's page shows."""
     assert file.preview is not None
-    return _hash([read_answers(answered_settings(file)), file.preview.get("result")])
+    return _hash([read_answers(answered_settings(file)), file.preview.get("result"), file.preview.get("since")])
 
 
 def is_outdated(draft: CatalogueFile) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 from django.db import transaction
 
 from pricing.catalogues import files
-from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers import changed_answers, column_choices
 from pricing.catalogues.missing import parts
 from pricing.catalogues.rows import row_source
 from pricing.following.sources import services as source_services
@@ -74,7 +74,9 @@ def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> Catalogue
         return begun
     current.settings = None
     with transaction.atomic():
-        draft = files.copy(current, as_of=column_choices.time_of_correction(current), now=now, keeps_content=True)
+        draft = files.copy(
+            current, as_of=column_choices.time_of_correction(current), now=now, keeps_content=True, is_copy=True
+        )
         if draft is None:
             raise DraftError(labels.CONTENT_GONE.format(shop=file.merchant.name))
         of_same_list.exclude(pk=draft.pk).delete()
@@ -82,11 +84,12 @@ def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> Catalogue
     return draft
 
 
-def answer(draft: CatalogueFile, answers: Answers, asked: Asked) -> None:
-    """Reads the draft again with other answers."""
+def answer(draft: CatalogueFile, answers: Answers, asked: Asked, *, since: str = "") -> None:
+    """Reads the draft again with other answers. `since` is a new choice of the first list that they hold for."""
     assert draft.preview is not None
     earlier = previews.select_valid_answers(draft, row_source.load_settings(draft.merchant))
-    _begin(draft, {**earlier, **answers}, asked, adds_merchant=draft.preview["adds_merchant"])
+    since = since or draft.preview.get("since", "")
+    _begin(draft, {**earlier, **answers}, asked, adds_merchant=draft.preview["adds_merchant"], since=since)
 
 
 def read_again_if_outdated(draft: CatalogueFile) -> bool:
@@ -104,9 +107,10 @@ def read_again_if_failed(draft: CatalogueFile) -> None:
         answer(draft, {}, draft.preview["asked"])
 
 
-def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool) -> None:
+def _begin(draft: CatalogueFile, answers: Answers, asked: Asked, *, adds_merchant: bool, since: str = "") -> None:
     saved = previews.read_answers(row_source.load_settings(draft.merchant))
     draft.preview = {"answers": dict(answers), "saved": saved, "asked": dict(asked), "adds_merchant": adds_merchant}
+    draft.preview["since"] = since
     previews.read_soon(draft)
 
 
@@ -129,9 +133,16 @@ def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
         if not unchanged.update(received_at=now):  # the monitor counts a file's wait from then
             return None
         answers = previews.select_valid_answers(draft, stored)
+        alike = previews.find_lists_in_question(draft)
+        if alike:
+            since = draft.preview.get("since") or changed_answers.START  # a copy of the only list needs no answer
+            answers["answers_since"] = changed_answers.time_of_choice(since, alike, next_at=draft.as_of)
         for name, value in answers.items():
             setattr(stored, name, value)
         stored.save(update_fields=list(answers))
+        # Correct the last list first, so that the new one brings only the merchant's own changes.
+        if alike and not draft.is_copy and answers["answers_since"] < draft.as_of and alike[0].is_sent:
+            column_choices.read_again(alike[0], now=now)
         file = _make_newest(draft, now=now)
         files.queue_import(file)
     return file
@@ -141,7 +152,7 @@ def _make_newest(draft: CatalogueFile, *, now: datetime) -> CatalogueFile:
     """Replaces the draft by a copy if a correction has overtaken it, since a merchant's files go by their numbers."""
     if not files.select_sent().filter(merchant=draft.merchant_id, pk__gt=draft.pk).exists():
         return draft
-    newest = files.copy(draft, as_of=draft.as_of, now=now, keeps_content=False)
+    newest = files.copy(draft, as_of=draft.as_of, now=now, keeps_content=False, is_copy=draft.is_copy)
     assert newest is not None  # a draft keeps its content
     newest.preview, newest.sheets = draft.preview, draft.sheets
     newest.save(update_fields=["preview", "sheets"])

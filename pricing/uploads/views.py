@@ -13,6 +13,7 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods
 
 from pricing.catalogues.answers import column_choices
+from pricing.catalogues.answers import labels as answers_labels
 from pricing.catalogues.missing import parts
 from pricing.catalogues.reports import report
 from pricing.following.sources import senders
@@ -104,17 +105,23 @@ def _take_answers(request: HttpRequest, file: CatalogueFile, forms: PreviewForms
 
     `is_stale`: the page has shown other answers or offers than the file has now.
     """
-    answers, now = forms.changed_answers(), timezone.now()
+    answers, since, now = forms.changed_answers(), forms.since.changed_answer(), timezone.now()
     is_agreed = request.POST.get("act") == "publish" and not forms.is_open()
     if is_agreed and file.is_draft and previews.is_outdated(file):
-        answers, is_stale = {}, False  # `publish` refuses it, and the next page reads it with the new settings
+        answers, since, is_stale = (
+            {},
+            "",
+            False,
+        )  # `publish` refuses it, and the next page reads it with the new settings
     try:
-        if answers:
+        if answers or since:
             if file.is_draft:
-                services.answer(file, answers, forms.asked())
+                services.answer(file, answers, forms.asked(), since=since)
             else:
                 file = services.reopen(file, answers, now=now)
             messages.info(request, labels.REPLACES_ANSWERS if is_stale else labels.CHECK_OFFERS)
+        elif forms.since.is_open():
+            messages.error(request, answers_labels.SINCE_MISSING)
         elif not file.is_draft:
             messages.info(request, labels.UNCHANGED)
             return redirect("list-merchant", file.merchant_id)

@@ -106,10 +106,13 @@ def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
     return reader.sheets()
 
 
-def choose(file: CatalogueFile, choices: Choices, *, now: datetime, seen_hash: str = "") -> CatalogueFile | None:
+def choose(
+    file: CatalogueFile, choices: Choices, *, now: datetime, seen_hash: str = "", since: datetime | None = None
+) -> CatalogueFile | None:
     """Remembers the choices for the merchant's next files. Returns the import that applies them to its newest list.
 
     There is none if that list's content was deleted. A followed shop's file is read again by its next check.
+    `since` is the time of the first list that they hold for; without it, they hold for all that were read alike.
     Raises ChoicesChangedError instead of replacing other choices than those of `seen_hash`.
     """
     with transaction.atomic():
@@ -118,16 +121,25 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime, seen_hash: s
         update_settings(stored, choices, file.sheets or ())
         if seen_hash and saved_hash not in (seen_hash, hash_choices(stored)):  # equal choices replace nothing
             raise ChoicesChangedError
-        stored.save(update_fields=CHOICE_FIELDS)
+        stored.answers_since = since
+        stored.save(update_fields=[*CHOICE_FIELDS, "answers_since"])
         if not file.is_sent:
             _copy_choices(stored, file)
             CatalogueFile.objects.filter(pk=file.pk, queued=False).update(settings=file.settings)  # a preview
             return None
-        current = find_current(file)
-        if current.settings is None and current.status == Status.UPLOADED:  # its worker has to wait for our lock
-            return current
-        current.settings = None
-        return files.import_again(current, as_of=time_of_correction(current), now=now)
+        return read_again(file, now=now)
+
+
+def read_again(file: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
+    """Returns the import of the merchant's newest list with its saved answers, or None if its content was deleted.
+
+    Call it in the transaction that has locked and saved the merchant's settings.
+    """
+    current = find_current(file)
+    if current.settings is None and current.status == Status.UPLOADED:  # its worker has to wait for our lock
+        return current
+    current.settings = None
+    return files.import_again(current, as_of=time_of_correction(current), now=now)
 
 
 def time_of_correction(file: CatalogueFile) -> datetime:

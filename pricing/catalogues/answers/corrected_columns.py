@@ -1,48 +1,46 @@
 """Takes back what a merchant's files published while their columns were read wrongly. The importer calls it.
 
 The first file after a person has changed the columns is a correction. Its changed rows are matched anew, and whatever
-it does not confirm is withdrawn, even if the merchant's missing wines normally stay.
+it does not confirm is withdrawn, even if the merchant's missing wines normally stay. corrected_history.py corrects
+the earlier lists.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from datetime import datetime
-from itertools import takewhile
 from typing import Any
 
 from django.db import transaction
-from django.db.models import Exists, F, OuterRef, Q, Value
+from django.db.models import Exists, OuterRef, Q
 
 from pricing import callbacks
 from pricing.catalogues import leases
-from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
-from pricing.catalogues.readers.columns.layout import column_keys
-from pricing.catalogues.rows.row_source import imported_files
+from pricing.catalogues.answers.changed_answers import find_changed, find_read_alike, find_replaced, list_kinds
 from pricing.corrections.errors import CorrectionError
 from pricing.corrections.services import merge
-from pricing.history import removing
 from pricing.listings import services
 from pricing.listings.identifying import identify, wine_store
 from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.wines import describe
-from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, PriceHistory, Wine
+from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, Wine
 from pricing.names.listed import MatchedBy
-from pricing.sale_states import SaleState
-from pricing.times import INSTANT
+from pricing.sale_states import EndReason, SaleState
+from pricing.times import ALWAYS
 
 WINES_AT_ONCE = 1_000
+ENDS_OF_LISTS = (EndReason.ENDED_BY_OPERATOR, EndReason.MERCHANT_SILENT, EndReason.NOT_CONFIRMED)
 
 
 def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     """Returns whether a person's answer changes how the last imported file, or one of its sheets, is read."""
-    if last is None:
+    since = file.read_with.corrects_since
+    if last is None or (since and since > last.as_of):
         return False
-    replaced = _find_replaced_meanings(file, last)
-    if file.is_sent and file.sha256 == last.sha256 and replaced:
+    if file.is_sent and file.sha256 == last.sha256 and find_replaced(file.read_with, last):
         return True
-    if file.preview and any(replaced.values()):  # an operator has changed an earlier answer in this list's preview
+    if since and find_changed(file.read_with, file.sheets, last):
         return True
     if _choices(file) == _choices(last):
         return False
@@ -50,20 +48,20 @@ def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     return any(_differs(sheet, before[sheet["name"]]) for sheet in file.sheets or () if sheet["name"] in before)
 
 
-def changes_amounts(file: CatalogueFile, last: CatalogueFile) -> bool:
-    """Returns whether the file replaces the last one's currency or decimal sign, so that their prices don't compare."""
-    replaced = _find_replaced_meanings(file, last)
-    return bool(replaced.get("currency") or replaced.get("decimal_sign"))
+def find_misread_files(file: CatalogueFile) -> list[CatalogueFile]:
+    """Returns the files that a correction holds for, newest first."""
+    since = file.read_with.corrects_since or ALWAYS
+    return [each for each in find_read_alike(file.merchant_id, file.read_with, file.sheets) if each.as_of >= since]
 
 
-def _meaning_of_prices(file: CatalogueFile) -> dict[str, str]:
-    settings = file.read_with.file
-    return {name: settings.get(name, "") for name in ("currency", "tax", "decimal_sign")}
-
-
-def _find_replaced_meanings(file: CatalogueFile, last: CatalogueFile) -> dict[str, str]:
-    """Returns those of the last file's currency, tax and decimal sign that differ from this file's."""
-    return dict(_meaning_of_prices(last).items() - _meaning_of_prices(file).items())
+def find_end_of_list(file: CatalogueFile) -> EndReason | None:
+    """Returns why we have stopped believing the list that a copy repeats, or None. A copy confirms nothing."""
+    listed = Listing.objects.filter(merchant=file.merchant_id, in_file=True)
+    offers = AnyOffer.objects.filter(merchant=file.merchant_id, wine=OuterRef("wine"), terms=OuterRef("terms"))
+    if not file.is_copy or listed.filter(Exists(offers.filter(withdrawn_at=None)), state=SaleState.ON_SALE).exists():
+        return None
+    reason = listed.filter(reason__in=ENDS_OF_LISTS).values_list("reason", flat=True).first()
+    return EndReason.read(reason, SaleState.UNCONFIRMED) if reason else None
 
 
 def _choices(file: CatalogueFile) -> tuple[Any, ...]:
@@ -77,18 +75,13 @@ def _differs(sheet: Mapping[str, Any], before: Mapping[str, Any]) -> bool:
     words_before = _stock_answers(before)
     if any(words_before.get(key, answer) != answer for key, answer in _stock_answers(sheet).items()):
         return True
-    kinds_before = dict(_kinds(before))
-    return any(kinds_before.get(key, kind) != kind for key, kind in _kinds(sheet))
+    kinds_before = dict(list_kinds(before))
+    return any(kinds_before.get(key, kind) != kind for key, kind in list_kinds(sheet))
 
 
 def _stock_answers(sheet: Mapping[str, Any]) -> dict[str, str]:
     question = sheet.get("stock_question") or {"words": []}
     return {word["key"]: word["answer"] for word in question["words"] if word["answer"]}
-
-
-def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    keys = column_keys([column["name"] for column in sheet["columns"]])
-    return zip(keys, (column["used_as"] for column in sheet["columns"]), strict=True)
 
 
 def find_unconfirmed(file: CatalogueFile) -> list[str]:
@@ -98,60 +91,6 @@ def find_unconfirmed(file: CatalogueFile) -> list[str]:
     unconfirmed = offers.filter(has_lapsed | Q(withdrawn_at=None, seen_at__lt=file.as_of))
     listings = Listing.objects.filter(Exists(unconfirmed), merchant=file.merchant_id, in_file=True)
     return list(listings.order_by("source_id").values_list("source_id", flat=True))
-
-
-def remove_wrong_prices(file: CatalogueFile, *, now: datetime) -> None:
-    """Removes from the history what the misread files gave for the offers that the correction changes or ends.
-
-    If their column for the price was no price at all, that is all that they gave. An operator can restore them.
-    """
-    misread = _find_misread_files(file)
-    offers = AnyOffer.objects.filter(merchant=file.merchant_id, wine=OuterRef("wine"), terms=OuterRef("terms"))
-    is_current = Exists(offers.filter(withdrawn_at=None, price_usd=OuterRef("price_usd")))
-    prices = PriceHistory.objects.filter(~is_current, merchant_id=file.merchant_id)
-    if not _has_other_price_column(file, misread[0]):
-        if not file.read_with.is_corrected_copy:  # we cannot tell its corrections from the merchant's own changes
-            return
-        is_corrected = Q(occurred_at__gte=file.as_of) | Q(withdrawn_at__gte=file.as_of)
-        prices = prices.filter(Exists(offers.filter(is_corrected)))
-
-    starts = [each.as_of for each in misread]
-    from_file = CatalogueFile.objects.filter(pk__in=[each.pk for each in misread], as_of__lte=OuterRef("observed_at"))
-    from_file = from_file.filter(as_of__gte=OuterRef("observed_at") - (F("rows") + 1) * Value(INSTANT))
-    prices = prices.filter(Exists(from_file), observed_at__gte=min(starts))
-    wine_ids = sorted(set(prices.values_list("wine", flat=True)))
-    for start in range(0, len(wine_ids), WINES_AT_ONCE):
-        with leases.fenced(file):
-            removing.remove_selected(prices.filter(wine__in=wine_ids[start : start + WINES_AT_ONCE]), now=now)
-
-
-def _find_misread_files(file: CatalogueFile) -> list[CatalogueFile]:
-    """Returns the file before a correction, and those before it that had the same columns and were read alike."""
-    earlier = imported_files(file.merchant_id).only("as_of", "received_at", "sheets", "settings")
-    last = earlier[0]
-    wrong = _find_replaced_meanings(file, last) if _choices(file) == _choices(last) else {}
-
-    def is_read_alike(other: CatalogueFile) -> bool:
-        return _read_columns(other) == _read_columns(last) and wrong.items() <= _meaning_of_prices(other).items()
-
-    return list(takewhile(is_read_alike, earlier.iterator()))
-
-
-def _read_columns(file: CatalogueFile) -> set[tuple[str, str]]:
-    """Returns the name and the kind of each column that the file's sheets have used."""
-    columns: set[tuple[str, str]] = set()
-    for sheet in file.sheets or ():
-        if not sheet["skipped"]:
-            columns.update((key, kind) for key, kind in _kinds(sheet) if kind)
-    return columns
-
-
-def _has_other_price_column(file: CatalogueFile, last: CatalogueFile) -> bool:
-    """Returns whether we took the wrong column. If the last file lacked the right one, its prices may be true."""
-    before = {key for key, kind in _read_columns(last) if kind in PRICE_KINDS}
-    chosen = {key for key, kind in _read_columns(file) if kind in PRICE_KINDS}
-    available = {key for sheet in last.sheets or () for key, _ in _kinds(sheet)}
-    return chosen.isdisjoint(before) and chosen <= available
 
 
 def return_to_known_wines(file: CatalogueFile, *, now: datetime) -> None:
@@ -190,14 +129,14 @@ def _find_on_second_wines(file: CatalogueFile) -> list[Listing]:
     return [listing for listing in listings if listing.wine_id in added]
 
 
-def unlist_wrong_wines(file: CatalogueFile, *, now: datetime) -> None:
+def unlist_wrong_wines(file: CatalogueFile, *, since: datetime, now: datetime) -> None:
     """Takes the wines out of the catalogue that the merchant's rows added and that nobody needs after the correction.
 
-    They keep their pages, since cellars and emails may link to them.
+    `since` is when the first misread file arrived. They keep their pages, as cellars and emails may link to them.
     """
     ended = AnyOffer.objects.filter(merchant=file.merchant_id, withdrawn_at__gte=file.as_of)
-    added_since = Wine.objects.filter(created_at__gte=_find_misread_files(file)[-1].received_at)
-    without_price = added_since.exclude(Exists(PriceHistory.objects.filter(wine=OuterRef("pk"))))
+    added_since = Wine.objects.filter(created_at__gte=since)
+    without_price = added_since.exclude(Exists(AnyOffer.objects.filter(wine=OuterRef("pk"))))
     wine_ids = sorted({*ended.values_list("wine", flat=True), *without_price.values_list("pk", flat=True)})
     for start in range(0, len(wine_ids), WINES_AT_ONCE):
         added = _find_added_by(file.merchant_id, wine_ids[start : start + WINES_AT_ONCE])

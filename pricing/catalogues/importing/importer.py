@@ -24,8 +24,8 @@ from django.db import transaction
 from jobs.errors import LeaseLostError
 from jobs.lib.garbage_collection import gc_disabled
 from pricing import labels
-from pricing.catalogues import leases
-from pricing.catalogues.answers import corrected_columns
+from pricing.catalogues import files, leases
+from pricing.catalogues.answers import changed_answers, corrected_columns, corrected_history
 from pricing.catalogues.importing import diff, file_facts, row_recorder
 from pricing.catalogues.importing.diff import ChangedRow, RowState
 from pricing.catalogues.importing.prefetcher import Prefetcher
@@ -159,6 +159,7 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     if file.cursor == 0:  # afterwards, the listings have some of the file's own rows
         facts = file_facts.find_facts(file, reader, usual_rows=last_rows, is_late=is_late)
         file.coverage = decide_coverage(facts, file.read_with)
+        changes.continue_report(file, reader.last_file)
     if _has_lost_its_prices(file, reader, usual_rows=last_rows or 0):
         _save_unread(file, reader)
         raise row_source.FileRefusedError(labels.LIST_WITHOUT_PRICES)
@@ -198,9 +199,9 @@ def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader, *, is
     noted.is_correction = not is_late and corrected_columns.is_correction(file, last)
     if last and noted.is_correction:
         noted.is_corrected_copy = last.sha256 == file.sha256
-        noted.corrects_amounts = corrected_columns.changes_amounts(file, last)
+        noted.corrects_prices = bool(changed_answers.find_changed(noted, file.sheets, last))
     else:
-        noted.is_corrected_copy = noted.corrects_amounts = False
+        noted.is_corrected_copy = noted.corrects_prices = False
     noted.reader = READER_VERSION
     noted.is_read_anew = last is not None and last.read_with.reader != READER_VERSION
     noted.question = next((question for sheet in file.sheets for question in sheet["questions"]), "")
@@ -399,14 +400,24 @@ def _index_unread(file: CatalogueFile, now: datetime) -> int:
 
 def _finish(file: CatalogueFile, now: datetime) -> None:
     read_with, is_whole = file.read_with, file.coverage == Coverage.WHOLE
+    misread = corrected_columns.find_misread_files(file) if read_with.is_correction else []
     if read_with.is_correction:
-        corrected_columns.remove_wrong_prices(file, now=now)
         corrected_columns.return_to_known_wines(file, now=now)
+    if misread:
+        corrected_history.correct(file, misread, now=now)
     if read_with.is_correction and is_whole:
-        corrected_columns.unlist_wrong_wines(file, now=now)
+        since = min(each.received_at for each in (file, *misread))
+        corrected_columns.unlist_wrong_wines(file, since=since, now=now)
     if file.is_sent and file.coverage != Coverage.LATE:
         parts.review(file, now=now)
     with leases.fenced(file):
+        if misread:
+            corrected_history.note_corrected(file, misread)
+        if file.is_copy:
+            files.date_as_original(file)
+        if read_with.corrects_since and file.coverage != Coverage.LATE:
+            answered = CatalogueSettings.objects.filter(merchant=file.merchant_id)
+            answered.filter(answers_since=read_with.corrects_since).update(answers_since=None)
         if is_whole:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
         if read_with.origin is Origin.EXPORT_OF_FOLLOWED_SHOP:

@@ -13,6 +13,7 @@ from functools import partial
 from typing import NamedTuple
 
 from pricing import labels
+from pricing.catalogues.answers.corrected_columns import find_end_of_list
 from pricing.catalogues.importing.diff import ChangedRow
 from pricing.catalogues.readers.options import Format
 from pricing.catalogues.readers.rows import AS_ENTERED, UNCOUNTED, RawRow, RejectedRow, name_row
@@ -73,13 +74,19 @@ def record_rows(
     current = list_waits.add_quantities(file.merchant, list_waits.drop_stale_rows(file, prices), listings)
     certain, doubted = _hold_back_exported(file, current, listings)
 
+    # A copy of a list that has ended corrects its prices, and leaves them unconfirmed.
+    unconfirmed = {row.source_id: EndReason.ROW_UNREADABLE for row in unreadable}
+    if end_of_list := find_end_of_list(file):
+        unconfirmed |= {price.source_id: end_of_list for price in certain if has_price(price)}
+        certain = [replace(price, in_stock=False) if has_price(price) else price for price in certain]
+
     # Record the prices that we are sure of.
     on_sale_before = changes.find_listed_before(file, rows)
     results = recording.record_prices(
         merchant=file.merchant,
         prices=certain,
         remaining={each.source_id for each in prices} - {each.source_id for each in certain},
-        unconfirmed={row.source_id: EndReason.ROW_UNREADABLE for row in unreadable},
+        unconfirmed=unconfirmed,
         removed_at=file.as_of,
         has_arrivals=not (file.read_with.is_first_import or file.read_with.is_correction),
         file=_make_context(file, certain, rows),
@@ -90,7 +97,8 @@ def record_rows(
     list_waits.note_listed(file, certain, listings)
 
     # Report what has changed, and the other rows.
-    changes.note(file, list(rows), on_sale_before)
+    if not end_of_list:
+        changes.note(file, list(rows), on_sale_before)
     _report_rejected(file, unreadable, rows, problems)
     _report_unreadable_wines(unreadable, rows, problems)
     _report_unmatched(file, _find_unmatched(certain, results), rows, problems)
@@ -126,9 +134,9 @@ def _wait_after_export(
 
 
 def _event_attributes(file: CatalogueFile) -> dict[str, str]:
-    """Marks the prices that we read again or in another currency, so that the step from a misread one is no drop."""
+    """Marks the prices that we read with a corrected answer, so that the step from a misread one is no drop."""
     attributes = {FILE_ATTRIBUTE: str(file.pk)}
-    if file.read_with.is_corrected_copy or file.read_with.corrects_amounts:
+    if file.read_with.is_corrected_copy or file.read_with.corrects_prices:
         attributes[CORRECTION_ATTRIBUTE] = READ_AGAIN
     return attributes
 

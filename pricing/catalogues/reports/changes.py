@@ -73,15 +73,30 @@ def note(file: CatalogueFile, source_ids: Sequence[str], before: Mapping[str, On
     """Adds to `file.changes` how these listings differ from `before`, which `find_listed_before` has returned."""
     after = _find(file, source_ids, Q(state=SaleState.ON_SALE))
     for source_id in source_ids:
-        old, new = before.get(source_id), after.get(source_id)
-        if old and new and (old.wine_id, old.currency) == (new.wine_id, new.currency):
-            if new.price != old.price:
-                _add(file, CHEAPER if new.price < old.price else DEARER, new, was=old.price)
-            continue
-        if old:
-            _add(file, GONE, old)
-        if new:
-            _add(file, NEW, new)
+        _note_listing(file, before.get(source_id), after.get(source_id))
+
+
+def compare(file: CatalogueFile, before: Mapping[int, OnSale], after: Mapping[int, OnSale]) -> None:
+    """Adds to `file.changes` how two lists differ, which are given by listing."""
+    for listing_id in {**after, **before}:
+        _note_listing(file, before.get(listing_id), after.get(listing_id))
+
+
+def _note_listing(file: CatalogueFile, old: OnSale | None, new: OnSale | None) -> None:
+    if old and new and old.wine_id == new.wine_id:
+        if new.currency == old.currency and new.price != old.price:
+            _add(file, CHEAPER if new.price < old.price else DEARER, new, was=old.price)
+        return
+    if old:
+        _add(file, GONE, old)
+    if new:
+        _add(file, NEW, new)
+
+
+def continue_report(file: CatalogueFile, last: CatalogueFile | None) -> None:
+    """Lets a copy that corrects nothing begin with the changes of its list."""
+    if file.is_copy and last and last.sha256 == file.sha256 and not file.read_with.is_correction:
+        file.changes = {kind: noted for kind, noted in (last.changes or {}).items() if kind != UNCLEAR}
 
 
 def note_unclear(file: CatalogueFile, reasons: Mapping[str, str]) -> None:

@@ -98,6 +98,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> Import
         smallest_share=stored.smallest_share,
         short_files=stored.short_files,
         take_broken=stored.take_broken,
+        answers_since=stored.answers_since.isoformat() if stored.answers_since else None,
     )
 
 

@@ -36,7 +36,9 @@ def import_queued():
 
 def publish(preview, **answers):
     """Answers, publishes, lets the import run, and returns the merchant's page."""
-    page = press(press(preview, "Show offers", **answers) if answers else preview, "Publish prices")
+    since = answers.pop("since", "")  # this question appears with a changed answer
+    page = press(preview, "Show offers", **answers) if answers else preview
+    page = press(press(page, "Show offers", since=since) if since else page, "Publish prices")
     import_queued()
     return reload(page)
 

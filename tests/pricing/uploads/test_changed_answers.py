@@ -66,12 +66,13 @@ def test_after_back_another_answer_corrects_the_offers(operator, first, second, 
     assert len(set(PriceHistory.objects.values_list("price_usd"))) == 1
 
 
-def test_another_currency_with_the_next_list_is_a_correction(operator):
+def test_another_currency_with_the_next_list_can_be_a_correction(operator):
     publish(upload(operator, RIOJA), currency="EUR", tax="included")
     run_pending()
-    publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="SEK")
+    publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="SEK", since="start")
     assert (offers(), HeldPrice.objects.count()) == (["15.00 SEK included"], 0)
-    assert CatalogueFile.objects.latest("pk").is_correction
+    run_pending()
+    assert set(PriceHistory.objects.values_list("native_price", "native_currency")) == {(14, "SEK"), (15, "SEK")}
 
 
 @pytest.mark.parametrize("is_next_list", [True, False])
@@ -85,7 +86,7 @@ def test_the_step_to_another_currency_is_no_drop_but_may_reach_a_target(operator
     mail.outbox = []
 
     preview = upload(operator, RIOJA.replace(b"14", b"15")) if is_next_list else press(page, "Change answers")
-    publish(preview, currency="EUR")
+    publish(preview, currency="EUR", since="start")
     run_pending()
     assert [email.to for email in mail.outbox] == [[cast.person("bob").email]]
     assert "down" not in mail.outbox[0].subject
@@ -99,7 +100,7 @@ def test_a_first_answer_with_a_later_list_corrects_nothing(operator):
 
 def test_a_corrected_currency_leaves_the_history_of_lists_that_had_the_right_one(operator):
     publish(upload(operator, RIOJA), **IN_EUROS_WITH_TAX)
-    page = publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="GBP")
+    page = publish(upload(operator, RIOJA.replace(b"14", b"15")), currency="GBP", since="next")
     run_pending()
     publish(press(page, "Change answers"), currency="EUR")
     run_pending()
@@ -117,19 +118,19 @@ def test_an_answer_on_an_earlier_lists_page_corrects_the_newest_list(operator):
     preview = press(upload(operator, CASE_OF_SIX), "Show offers", **IN_EUROS_WITH_TAX, **CASE)
     publish(preview)
     publish(upload(operator, CASE_OF_SIX.replace(b"120", b"126")))
-    publish(preview, **BOTTLE)
+    publish(preview, **BOTTLE, since="start")
     assert offers() == ["126.00 EUR included"]
 
 
-def test_the_last_list_is_kept_so_that_its_answers_can_be_changed_months_later(operator):
+def test_uploaded_lists_are_kept_so_that_their_answers_can_be_changed_months_later(operator):
     publish(upload(operator, CASE_OF_SIX), **IN_EUROS_WITH_TAX, **CASE)
     page = publish(upload(operator, CASE_OF_SIX.replace(b"120", b"126")))
     upload(operator, CASE_OF_SIX)
     CatalogueFile.objects.update(received_at=F("received_at") - timedelta(days=60))
     run_job("catalogue-files")
-    assert (CatalogueFile.objects.count(), CataloguePiece.objects.count()) == (2, 1)
+    assert (CatalogueFile.objects.count(), CataloguePiece.objects.count()) == (2, 2)
 
-    publish(press(page, "Change answers"), **BOTTLE)
+    publish(press(page, "Change answers"), **BOTTLE, since="start")
     assert offers() == ["126.00 EUR included"]
 
 
@@ -152,7 +153,7 @@ def test_a_preview_that_waited_while_the_last_list_was_corrected_becomes_the_las
 
     page = publish(june)
     assert "Changes in june.csv" in page.text
-    publish(press(page, "Change answers"), tax="excluded")
+    publish(press(page, "Change answers"), tax="excluded", since="start")
     assert offers() == ["15.00 GBP excluded"]
 
 
@@ -163,7 +164,7 @@ REDS = csv("Marten Rioja 2018,14", "Hollin Barolo 2019,60", head="Wine,Price")
 def test_a_changed_answer_leaves_no_price_of_another_part_online(operator):
     publish(upload(operator, WHITES), **IN_EUROS_WITH_TAX)
     page = publish(upload(operator, REDS), short_files="parts")
-    publish(press(page, "Change answers"), currency="GBP")
+    publish(press(page, "Change answers"), currency="GBP", since="start")
     assert offers() == ["14.00 GBP included", "60.00 GBP included"]
 
     publish(upload(operator, WHITES))
@@ -173,7 +174,7 @@ def test_a_changed_answer_leaves_no_price_of_another_part_online(operator):
 def test_calling_a_file_a_part_brings_back_no_price_from_before_a_correction(operator, shop):
     taken(shop, WHITES)
     taken(shop, REDS, hours=24)
-    publish(press(operator.get("/shops/merchants/mch_1"), "Change answers"), currency="GBP")
+    publish(press(operator.get("/shops/merchants/mch_1"), "Change answers"), currency="GBP", since="start")
     operator.post("/shops/merchants/mch_1", {"act": "parts"})
     assert offers() == ["14.00 GBP included", "60.00 GBP included"]
 

@@ -254,8 +254,8 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
 
 ADDED_COLUMNS = (
     *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
-    "has_only_wines of pricing_cataloguesettings",
-    "coverage of pricing_cataloguefile",
+    *(f"{column} of pricing_cataloguesettings" for column in ("answers_since", "has_only_wines")),
+    *(f"{column} of pricing_cataloguefile" for column in ("coverage", "is_copy")),
     *(f"{column} of pricing_listing" for column in ("is_sent_apart", "last_price", "reason", "state", "state_since")),
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
     "system_id of pricing_sitemappage",

@@ -1,0 +1,12 @@
+"""Has the texts of the question whether a changed answer corrects earlier lists."""
+
+SINCE_WHEN = "Since when does the changed answer hold?"
+SINCE_HELP = "We correct the prices of the lists that it holds for. Earlier lists keep theirs."
+SINCE_MISSING = "Choose since when the changed answer holds."
+FROM_THE_START = "From the start: the old answer was a mistake"
+FROM_LIST = "Since “{name}” of {day}: the merchant changed it then"
+FROM_THIS_LIST = "From this list on: the merchant has changed it"
+FROM_NEXT_LIST = "From the next list on: the merchant is changing it"
+SINCE_IN_SETTINGS = "Needed if you change the currency, the tax, the decimal separator, the unit or the columns."
+READING_AGAIN = "“{name}” is being imported again with these settings."
+WAITS_FOR_LIST = "We no longer have the merchant’s last list. Upload it again to correct its prices."
