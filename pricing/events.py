@@ -290,6 +290,12 @@ def lapse_time(attributes: Mapping[str, str]) -> datetime | None:
     return parse_time(attributes[LAPSE_ATTRIBUTE]) if LAPSE_ATTRIBUTE in attributes else None
 
 
+def is_only_history(message: Message) -> bool:
+    """Returns whether an event corrects an earlier list. It avoids parsing the attributes of other events."""
+    is_marked = CORRECTION_ATTRIBUTE in (message.attributes_text or "")
+    return is_marked and message.attributes.get(CORRECTION_ATTRIBUTE) == READ_AGAIN_FOR_HISTORY
+
+
 def is_part_of_list(attributes: Mapping[str, str]) -> bool:
     """Returns whether an event came with others, in a file or a request."""
     return SEVERAL_ATTRIBUTE in attributes or FILE_ATTRIBUTE in attributes

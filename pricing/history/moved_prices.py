@@ -21,7 +21,7 @@ from jobs.lib.database.schemas import take_lock
 from jobs.messages import Message, dumps
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.subscriptions import Apply
-from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, WINE_CORRECTED
+from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, WINE_CORRECTED, is_only_history
 from pricing.history import daily_store, reduction_store
 from pricing.models import Availability, MovedPrice, PriceHistory, RemovedPrice
 from pricing.terms import PLAIN
@@ -149,11 +149,12 @@ def following_corrections(handle: Apply) -> Apply:
     """Adds `wine.corrected` to the handler of the history or of the daily prices.
 
     Either subscription can be behind the other, so both move the rows and rebuild the days. The later one sees all.
-    They do the same for an event whose price was moved or removed before it arrived.
+    They do the same for an event whose price was moved or removed before it arrived, or that corrects an earlier
+    list.
     """
 
     def apply(messages: Sequence[Message]) -> None:
-        corrected = {message.key for message in messages if message.type == WINE_CORRECTED}
+        corrected = {message.key for message in messages if message.type == WINE_CORRECTED or is_only_history(message)}
         event_ids = dumps([message.event_id for message in messages])
         corrected.update(wine_id for (wine_id,) in fetch_tuples(WINES_OF_CORRECTED_EVENTS, [event_ids]))
         if not corrected:

@@ -75,9 +75,9 @@ def record_rows(
     certain, doubted = _hold_back_exported(file, current, listings)
 
     # A copy of a list that has ended corrects its prices, and leaves them unconfirmed.
-    unconfirmed = {row.source_id: EndReason.ROW_UNREADABLE for row in unreadable}
+    unpriced = {row.source_id: EndReason.ROW_UNREADABLE for row in unreadable}
     if end_of_list := find_end_of_list(file):
-        unconfirmed |= {price.source_id: end_of_list for price in certain if has_price(price)}
+        unpriced |= {price.source_id: end_of_list for price in certain if has_price(price)}
         certain = [replace(price, in_stock=False) if has_price(price) else price for price in certain]
 
     # Record the prices that we are sure of.
@@ -86,7 +86,7 @@ def record_rows(
         merchant=file.merchant,
         prices=certain,
         remaining={each.source_id for each in prices} - {each.source_id for each in certain},
-        unconfirmed=unconfirmed,
+        unpriced=unpriced,
         removed_at=file.as_of,
         has_arrivals=not (file.read_with.is_first_import or file.read_with.is_correction),
         file=_make_context(file, certain, rows),
