@@ -135,7 +135,7 @@ def test_a_google_item_ends_when_it_expires():
     assert prices() == {}
 
 
-def test_corrected_columns_take_their_prices_out_of_the_history_and_are_no_drop():
+def test_corrected_columns_replace_their_prices_in_the_history_and_are_no_drop():
     head = "id,title,size,vintage,a,currency,b"
     wrong = {"": {"a": "", "b": "price"}}
     send(f"{row(1, 40)},90", f"{row(2, 30)},80", head=head, days_ago=3, chosen_columns=wrong)
@@ -143,7 +143,7 @@ def test_corrected_columns_take_their_prices_out_of_the_history_and_are_no_drop(
     watch(None, kind="any")
     file = send(f"{row(1, 40)},95", head=head, chosen_columns={"": {"a": "price", "b": ""}})
     assert (file.read_with.is_correction, subjects()) == (True, [])
-    assert list(PriceHistory.objects.values_list("wine", "price_usd")) == [("wn_1", Decimal(40))]
+    assert set(PriceHistory.objects.values_list("wine", "price_usd")) == {("wn_1", Decimal(40)), ("wn_2", Decimal(30))}
     assert RemovedPrice.objects.count() == 3
 
 

@@ -78,7 +78,7 @@ def test_columns_that_were_chosen_later_replace_those_of_a_preview(operator, sho
 def test_a_preview_keeps_the_answers_that_nobody_has_changed(operator):
     page = publish(upload(operator, RIOJA, name="may.csv"), **IN_EUROS_WITH_TAX)
     june = upload(operator, RIOJA.replace(b"14", b"15"), name="june.csv")
-    june = press(june, "Show offers", currency="SEK", tax="excluded")
+    june = press(press(june, "Show offers", currency="SEK", tax="excluded"), "Show offers", since="start")
     publish(press(page, "Change answers"), currency="GBP")
 
     publish(press(june, "Publish prices"))

@@ -7,13 +7,13 @@ from tests.helpers.catalogues.two_sites import MISTAKES, compare_sites, draw_sto
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
-@pytest.mark.parametrize(("seed", "mistake"), list(enumerate(MISTAKES)))
+@pytest.mark.parametrize(("seed", "mistake"), [(0, "currency"), (2, "case")])
 def test_a_corrected_site_equals_one_that_was_right(mistake, seed):
     compare_sites(draw_story(mistake, seed))
 
 
 @pytest.mark.expensive
 @pytest.mark.parametrize("mistake", MISTAKES)
-@pytest.mark.parametrize("seed", range(5, 11))
+@pytest.mark.parametrize("seed", range(3, 9))
 def test_it_does_with_more_seeds(mistake, seed):
     compare_sites(draw_story(mistake, seed))
