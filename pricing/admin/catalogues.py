@@ -8,7 +8,7 @@ from typing import Any
 from django import forms
 from django.conf import settings
 from django.contrib import admin, messages
-from django.contrib.admin.widgets import AdminSplitDateTime
+from django.contrib.admin.widgets import AdminRadioSelect, AdminSplitDateTime
 from django.core.exceptions import PermissionDenied
 from django.db import transaction
 from django.db.models import QuerySet
@@ -174,7 +174,7 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
     since = forms.ChoiceField(
         label=answers_labels.SINCE_WHEN,
         help_text=f"{answers_labels.SINCE_IN_SETTINGS} {answers_labels.SINCE_HELP}",
-        widget=forms.RadioSelect,
+        widget=AdminRadioSelect(attrs={"class": "radiolist"}),
         required=False,
     )
 

@@ -74,6 +74,8 @@ def select_without_offer(file: CatalogueFile) -> QuerySet[Listing]:
     is_listed = Q(in_file=True) & (lacks_offer | ~Q(state=SaleState.ON_SALE))
     has_left_lately = Q(missing_since__isnull=False) | Q(state_since__gte=file.as_of, price=None)
     is_missing = Q(in_file=False, wine__isnull=False) & has_left_lately & lacks_offer
+    if file.read_with.is_correction:  # it deletes the offers that were only misread
+        is_missing &= Q(Exists(offer))
     without_offer = listings.filter(is_listed | is_missing).exclude(source_id__in=_rejections(file).values("source_id"))
 
     waits = Q(is_held=True) | ~Q(unclear="") | Q(wine=None, set_aside_at=None)

@@ -1,8 +1,8 @@
 """Has the texts of the question whether a changed answer corrects earlier lists."""
 
-SINCE_WHEN = "Since when does the changed answer hold?"
-SINCE_HELP = "We correct the prices of the lists that it holds for. Earlier lists keep theirs."
-SINCE_MISSING = "Choose since when the changed answer holds."
+SINCE_WHEN = "Since when does the new answer apply?"
+SINCE_HELP = "We correct the prices of the lists that it applies to. Earlier lists keep theirs."
+SINCE_MISSING = "Choose since when the new answer applies."
 FROM_THE_START = "From the start: the old answer was a mistake"
 FROM_LIST = "Since “{name}” of {day}: the merchant changed it then"
 FROM_THIS_LIST = "From this list on: the merchant has changed it"

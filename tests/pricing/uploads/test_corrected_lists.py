@@ -155,6 +155,12 @@ def test_an_earlier_vintage_under_the_same_id_keeps_its_true_price(operator, sho
     assert (history(), RemovedPrice.objects.count()) == ({"55 GBP", "60 GBP"}, 0)
 
 
+def test_a_misread_case_is_not_called_gone(operator, shop):
+    publish(upload(operator, csv(f"{BAROLO},6,348", head="Wine,Pack,Price")), **{"sheet0-unit": "case"})
+    page = change_answers(operator, **{"sheet0-unit": "bottle"})
+    assert (page.context["without_offer"], AnyOffer.objects.count(), history()) == ([], 1, {"348 GBP"})
+
+
 def test_a_held_price_stays_held(operator, shop):
     send(shop, f"{BAROLO},60", days_ago=3)
     send(shop, f"{BAROLO},6000", days_ago=2)
