@@ -17,7 +17,6 @@ from django.db.models import QuerySet
 
 from jobs.lib.callbacks import Callback
 from pricing.models import Merchant, Wine
-from pricing.offers.price_steps import ObservedPrice
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,13 +36,22 @@ class StockCount:
     since: datetime | None = None
 
 
+class PriceSince(NamedTuple):
+    """An offer's price from a time on. It has no `price_usd` while it is not on sale."""
+
+    at: datetime
+    price_usd: Decimal | None
+    native_price: Decimal | None
+    native_currency: str
+
+
 class CorrectedPrices(NamedTuple):
     """The prices of a merchant's offer, oldest first, as we had read them and with an operator's corrected answer."""
 
     wine_id: str
     terms: str
-    wrong: Sequence[ObservedPrice]
-    right: Sequence[ObservedPrice]
+    wrong: Sequence[PriceSince]
+    right: Sequence[PriceSince]
 
 
 class PersonsWine(NamedTuple):

@@ -17,11 +17,10 @@ from alerts.cover.wines import alerts_covering
 from alerts.decide.triggers import Occasion
 from alerts.matching.rechecks import recheck
 from alerts.models import Alert, AlertMatch, Notification
-from pricing.callbacks import CorrectedPrices
+from pricing.callbacks import CorrectedPrices, PriceSince
 from pricing.currencies.display_currency import latest_converter
 from pricing.models import Merchant
-from pricing.money.conversion import CurrencyAmount, original_of, stated_price
-from pricing.offers.price_steps import ObservedPrice
+from pricing.money.conversion import CurrencyAmount, Priced, original_of, stated_price
 from pricing.sale_states import EndReason
 from pricing.shopper import OfferKey, assumed_conditions
 
@@ -126,17 +125,17 @@ def _without_ends(prices: CorrectedPrices) -> CorrectedPrices:
     return prices._replace(wrong=wrong, right=right)
 
 
-def _price_at(prices: Sequence[ObservedPrice], at: datetime) -> ObservedPrice | None:
+def _price_at(prices: Sequence[PriceSince], at: datetime) -> PriceSince | None:
     earlier = [each for each in prices if each.at <= at]
     return earlier[-1] if earlier and earlier[-1].price_usd else None
 
 
-def _price_from(prices: Sequence[ObservedPrice], at: datetime) -> ObservedPrice | None:
+def _price_from(prices: Sequence[PriceSince], at: datetime) -> PriceSince | None:
     """Returns the price at that time, or the next one if that has left the history."""
     return _price_at(prices, at) or next((each for each in prices if each.at > at and each.price_usd), None)
 
 
-def _lowest(prices: Iterable[ObservedPrice | None], alert: Alert) -> Decimal | None:
+def _lowest(prices: Iterable[Priced | None], alert: Alert) -> Decimal | None:
     convert = latest_converter().convert
     return min((convert(stated_price(each), alert.currency) for each in prices if each), default=None)
 

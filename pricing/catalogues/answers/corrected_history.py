@@ -13,12 +13,13 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
+from typing import Any
 
 from django.conf import settings
 from django.db.models import Exists, OuterRef, Q
 
 from pricing import callbacks, price_rules
-from pricing.callbacks import CorrectedPrices
+from pricing.callbacks import CorrectedPrices, PriceSince
 from pricing.catalogues import leases
 from pricing.catalogues.answers import changed_answers, kept_lists
 from pricing.catalogues.answers.kept_lists import KeptList, KeptRow
@@ -34,7 +35,6 @@ from pricing.listings import state
 from pricing.listings.identifying.wines import describe
 from pricing.listings.settling import lock_wines
 from pricing.models import AnyOffer, CatalogueFile, Listing, Wine
-from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.services import OfferChanges
 from pricing.offers.store import read_offers
 from pricing.price_rules import PRICE_FIELDS, OfferState, PriceObservation, WineTerms
@@ -167,10 +167,10 @@ def _is_wrong(correction: _Correction, key: WineTerms, events: Sequence[WinePric
 
     may_be_wrong = MAY_CHANGE_EACH_PRICE if listed else MAY_CHANGE_EACH_PRICE | MAY_CHANGE_ANY_PRICE
     for event in filter(correction.is_misread, prices):
-        kept = correction.list_at(event.at)
-        if kept and correction.changed != {"tax"} and listed.get(kept.until) != _quoted(event):
+        own_list = correction.list_at(event.at)
+        if own_list and correction.changed != {"tax"} and listed.get(own_list.until) != _quoted(event):
             return True
-        if not kept and correction.changed & may_be_wrong:
+        if not own_list and correction.changed & may_be_wrong:
             return True
     return False
 
@@ -189,7 +189,7 @@ def _replay(
     true: Sequence[WinePriceEvent],
     lists: Sequence[KeptList],
     prices: Mapping[tuple[WineTerms, datetime], PriceObservation],
-) -> list[ObservedPrice]:
+) -> list[PriceSince]:
     """Takes an offer through its true events and the lists, in the order of time. Returns its prices.
 
     A list's price comes after the events of its own time, since the wrong answer may have ended the offer then. Its
@@ -207,9 +207,7 @@ def _replay(
         take()
         if offer := replay.offers.get(key):
             price_usd = None if offer.withdrawn_at else offer.price_usd
-            observed.append(
-                ObservedPrice(at, replay.merchant.pk, price_usd, offer.native_price, offer.native_currency, key[1])
-            )
+            observed.append(PriceSince(at, price_usd, offer.native_price, offer.native_currency))
     return observed
 
 
@@ -274,14 +272,15 @@ def _correct_offer(
     if replayed is None:
         del replay.offers[key]
         return ""
-    price = {name: getattr(replayed, name) for name in (*PRICE_FIELDS, "event_id", "occurred_at")}
-    replay.offers[key] = replace(stored, **price | {"tax": stored.tax})
+    price: dict[str, Any] = {name: getattr(replayed, name) for name in (*PRICE_FIELDS, "event_id", "occurred_at")}
+    price["tax"] = stored.tax
+    replay.offers[key] = replace(stored, **price)
     return ""
 
 
-def _list_observed(events: Iterable[WinePriceEvent]) -> list[ObservedPrice]:
+def _list_observed(events: Iterable[WinePriceEvent]) -> list[PriceSince]:
     """Gives a return the amount of the price before it."""
-    observed: list[ObservedPrice] = []
+    observed: list[PriceSince] = []
     last = None
     for event in events:
         if event.late:
@@ -289,11 +288,7 @@ def _list_observed(events: Iterable[WinePriceEvent]) -> list[ObservedPrice]:
         last = last if event.is_availability else event
         if last:
             price_usd = event.price_usd and last.price_usd
-            observed.append(
-                ObservedPrice(
-                    event.at, event.merchant_id, price_usd, last.native_price, last.native_currency, event.terms
-                )
-            )
+            observed.append(PriceSince(event.at, price_usd, last.native_price, last.native_currency))
     return observed
 
 

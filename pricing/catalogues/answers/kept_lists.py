@@ -17,6 +17,7 @@ from pricing.catalogues.answers import changed_answers
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.reports import changes
 from pricing.catalogues.rows import example_offers, row_source
+from pricing.file_coverage import Coverage
 from pricing.import_settings import ImportSettings
 from pricing.listings import state
 from pricing.models import CatalogueFile, CataloguePiece, Listing
@@ -101,6 +102,8 @@ class ListReader:
         lists: list[KeptList] = []
         until, rows = None, 0
         for file in misread:
+            if file.coverage == Coverage.LATE:  # it has never set an offer
+                continue
             until = until or file.after_last_row
             if file.is_copy and any(each.sha256 == file.sha256 and each.pk < file.pk for each in misread):
                 continue
