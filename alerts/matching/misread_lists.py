@@ -33,7 +33,7 @@ RightAmounts = Mapping[tuple[str, CurrencyAmount], CurrencyAmount | None]  # by 
 def correct_alerts(
     *, merchant: Merchant, corrected: Sequence[CorrectedPrices], is_tax_corrected: bool, now: datetime
 ) -> None:
-    """Call it with the wines locked, after their offers were corrected."""
+    """Corrects targets and memories, and has alerts checked. Call it with the corrected wines locked."""
     by_wine = defaultdict(list)
     for each in corrected:
         by_wine[each.wine_id].append(each)

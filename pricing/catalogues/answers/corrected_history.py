@@ -22,7 +22,7 @@ from pricing import callbacks, price_rules
 from pricing.callbacks import CorrectedPrices, PriceSince
 from pricing.catalogues import leases
 from pricing.catalogues.answers import changed_answers, kept_lists
-from pricing.catalogues.answers.kept_lists import KeptList, KeptRow
+from pricing.catalogues.answers.kept_lists import CorrectedRow, KeptList
 from pricing.catalogues.reports import changes
 from pricing.catalogues.rows.row_source import imported_files
 from pricing.constants import PRICE_CURRENCY
@@ -73,7 +73,7 @@ def correct(file: CatalogueFile, misread: Sequence[CatalogueFile], *, now: datet
     """Corrects the history, the ended offers, the alerts and the file's report of changes."""
     last = misread[0]
     changed = changed_answers.find_changed(file.read_with, file.sheets, last)
-    reader = kept_lists.ListReader(file)
+    reader = kept_lists.KeptListReader(file)
     correction = _Correction(file, changed, misread, reader.read_misread(misread), now)
 
     offered = AnyOffer.objects.filter(merchant=file.merchant_id, seen_at__gte=min(each.as_of for each in misread))
@@ -242,7 +242,7 @@ def _take_absence(replay: OfferChanges, key: WineTerms, kept: KeptList) -> None:
 
 def _correct_listing(lists: Sequence[KeptList], key: WineTerms, listings: Mapping[int, Listing]) -> Listing | None:
     """Returns the listing that last had a price for the offer. One that has left the list gets that price."""
-    rows: list[KeptRow] = [row for kept in lists if (row := kept.rows.get(key)) and row.price]
+    rows: list[CorrectedRow] = [row for kept in lists if (row := kept.rows.get(key)) and row.price]
     listing = listings.get(rows[-1].listing_id) if rows else None
     if listing and not listing.in_file and listing.state != SaleState.ON_SALE:
         listing.terms, listing.last_price, listing.currency = key[1], rows[-1].price, rows[-1].currency
@@ -312,7 +312,7 @@ def _correct_tax(correction: _Correction, wines: Mapping[str, Wine]) -> None:
     describe(wines=list(wines.values()), now=correction.now)
 
 
-def _report_changes(correction: _Correction, reader: kept_lists.ListReader) -> None:
+def _report_changes(correction: _Correction, reader: kept_lists.KeptListReader) -> None:
     """Compares the last list with the one before it. Without that one, the report names no changes."""
     file, lists = correction.file, correction.lists
     file.changes = {name: value for name, value in (file.changes or {}).items() if name == changes.UNCLEAR}

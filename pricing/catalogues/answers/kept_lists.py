@@ -31,7 +31,7 @@ MAX_ROWS = 500_000
 _Description = tuple[str, str, int | None, int | None]  # title, producer, vintage and size
 
 
-class KeptRow(NamedTuple):
+class CorrectedRow(NamedTuple):
     """A row with its listing. It has no `price` if it was not on sale."""
 
     listing_id: int
@@ -54,7 +54,7 @@ class KeptList:
 
     file: CatalogueFile
     until: datetime
-    rows: dict[WineTerms, KeptRow] = field(default_factory=dict)
+    rows: dict[WineTerms, CorrectedRow] = field(default_factory=dict)
     unplaced: set[tuple[str, str, Decimal | None]] = field(default_factory=set)
     on_sale: dict[int, changes.OnSale] = field(default_factory=dict)  # by listing
 
@@ -81,7 +81,7 @@ def correct_settings(earlier: CatalogueFile, correction: CatalogueFile, last: Ca
     return corrected
 
 
-class ListReader:
+class KeptListReader:
     """Reads lists for a correction, whose lease it keeps."""
 
     def __init__(self, correction: CatalogueFile) -> None:
@@ -166,7 +166,7 @@ class ListReader:
         key = (placed.wine_id, terms.key)
         other = kept.rows.get(key)
         if other is None or other.price is None or (price and read.currency == other.currency and price < other.price):
-            kept.rows[key] = KeptRow(placed.pk, price, read.currency, tax)
+            kept.rows[key] = CorrectedRow(placed.pk, price, read.currency, tax)
         if price:
             kept.on_sale[placed.pk] = changes.OnSale(name, placed.wine_id, price, read.currency)
 
