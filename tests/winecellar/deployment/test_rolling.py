@@ -288,8 +288,8 @@ def test_each_release_continues_the_price_lists_of_the_other(
 ADDED_COLUMNS = (
     "merged_from of cellars_bottle",
     *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
-    "has_only_wines of pricing_cataloguesettings",
-    "coverage of pricing_cataloguefile",
+    *(f"{column} of pricing_cataloguesettings" for column in ("answers_since", "has_only_wines")),
+    *(f"{column} of pricing_cataloguefile" for column in ("coverage", "is_copy")),
     *(f"{column} of pricing_listing" for column in ("is_sent_apart", "last_price", "reason", "state", "state_since")),
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
     "taken_as of pricing_missingrow",
