@@ -8,6 +8,7 @@ from __future__ import annotations
 from datetime import datetime
 from functools import partial
 
+from django.conf import settings
 from django.db import transaction
 from django.db.models import Exists, OuterRef, Q, QuerySet
 
@@ -15,7 +16,7 @@ from pricing.catalogues import leases
 from pricing.catalogues.missing import missing_rows
 from pricing.catalogues.rows import staging
 from pricing.file_coverage import Coverage
-from pricing.listings import services
+from pricing.listings import ending, services, state
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Listing, Merchant
 from pricing.sale_states import EndReason, SaleState
 from pricing.times import INSTANT
@@ -30,8 +31,7 @@ def review(file: CatalogueFile, *, now: datetime) -> None:
     if not Listing.objects.filter(IS_MISSING | Q(is_sent_apart=True), merchant=merchant).exists():
         return
     is_whole = file.coverage == Coverage.WHOLE
-    with leases.fenced(file):
-        staging.forget_missing_rows(file.stage, merchant.pk, is_whole=is_whole)
+    _note_returned(file, is_whole=is_whole)
 
     end_kept = partial(missing_rows.end_since_missing, merchant, fenced=partial(leases.fenced, file), now=now)
     if file.coverage == Coverage.UNSURE:
@@ -41,6 +41,18 @@ def review(file: CatalogueFile, *, now: datetime) -> None:
         rule_out_return(file, now=now)
     if is_whole and not file.read_with.keeps_missing_rows:
         end_kept(missing_rows.select_kept(), EndReason.MISSING)
+
+
+def _note_returned(file: CatalogueFile, *, is_whole: bool) -> None:
+    """Puts them back into the list. Only a whole one shows that a row is no longer sent apart."""
+    source_ids = staging.find_returned(file.stage, file.merchant_id, is_whole=is_whole)
+    for start in range(0, len(source_ids), settings.CATALOGUE_CHUNK):
+        with leases.fenced(file):
+            listings = ending.lock(file.merchant, source_ids[start : start + settings.CATALOGUE_CHUNK])
+            for listing in listings:
+                listing.in_file, listing.missing_since = True, None
+                listing.is_sent_apart = listing.is_sent_apart and not is_whole
+            state.save(listings)
 
 
 def rule_out_return(file: CatalogueFile, *, now: datetime) -> None:

@@ -84,14 +84,13 @@ SELECT min(title), count(*) FROM {table} WHERE n > 0 AND title <> '' AND wine_id
 GROUP BY lower(title), lower(producer), vintage HAVING count(*) > %s ORDER BY 2 DESC
 """
 SAMPLE_IDS = "SELECT hashtext(source_id) FROM {table} WHERE n > 0 ORDER BY 1 LIMIT %s"
-# Only a whole list shows that a row is no longer sent apart.
-FORGET_MISSING_ROWS = """
-UPDATE pricing_listing SET in_file = true, missing_since = NULL, is_sent_apart = is_sent_apart AND NOT %(is_whole)s
-WHERE id IN (
-    SELECT id FROM pricing_listing l
-    WHERE merchant_id = %(merchant)s AND (missing_since IS NOT NULL OR is_sent_apart AND %(is_whole)s)
-      AND EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id AND (s.n > 0 OR s.n IS NULL))
-    ORDER BY source_id FOR UPDATE)
+# No join, which would scan the file for each row if Postgres does not know yet that many have gone missing.
+RETURNED_ROWS = """
+SELECT source_id FROM pricing_listing
+WHERE merchant_id = %(merchant)s AND (missing_since IS NOT NULL OR is_sent_apart AND %(is_whole)s)
+INTERSECT
+SELECT source_id FROM {table} WHERE n > 0 OR n IS NULL
+ORDER BY 1
 """
 UNREADABLE = """
 SELECT source_id FROM {table} s
@@ -199,9 +198,10 @@ def sample_ids(table: str) -> list[int]:
     return [hashed for (hashed,) in fetch_tuples(_sql(SAMPLE_IDS, table), [SAMPLE_SIZE])]
 
 
-def forget_missing_rows(table: str, merchant_id: str, *, is_whole: bool) -> None:
-    """Notes that the listings that the file has are not missing, even if it could not read their rows."""
-    execute(_sql(FORGET_MISSING_ROWS, table), {"merchant": merchant_id, "is_whole": is_whole})
+def find_returned(table: str, merchant_id: str, *, is_whole: bool) -> list[str]:
+    """Returns the missing listings that the file has, even unreadable. A whole list adds those that were sent apart."""
+    parameters = {"merchant": merchant_id, "is_whole": is_whole}
+    return [source_id for (source_id,) in fetch_tuples(_sql(RETURNED_ROWS, table), parameters)]
 
 
 def count_kept_rows(table: str, merchant_id: str) -> tuple[int, int]:
