@@ -105,7 +105,7 @@ def _adjust(
     # The check of a pending alert is queued under the wine that it had.
     to_check = [alert for alert in all_alerts if alert.state == State.PENDING and not alert.deleted_at]
     for alert in alerts:
-        if not _is_watching(alert, now):
+        if not is_watching(alert, now):
             continue
         if services.is_met(alert, offers):
             is_waiting = alert.state == State.ARMED or alert.pk in misled
@@ -127,7 +127,7 @@ def _adjust(
     services.check_again(to_check)
 
 
-def _is_watching(alert: Alert, now: datetime) -> bool:
+def is_watching(alert: Alert, now: datetime) -> bool:
     if alert.deleted_at or alert.state in (State.PAUSED, State.PENDING):
         return False
     return alert.expires_at is None or alert.expires_at > now

@@ -15,6 +15,7 @@ from alerts.cover.offers import AlertOffers
 from alerts.cover.twins import with_twins
 from alerts.cover.wines import alerts_covering
 from alerts.decide.triggers import Occasion
+from alerts.matching.corrections import is_watching
 from alerts.matching.rechecks import recheck
 from alerts.models import Alert, AlertMatch, Notification
 from pricing.callbacks import CorrectedPrices, PriceSince
@@ -48,7 +49,7 @@ def correct_alerts(
     amounts = _pair_amounts(by_wine)
     misled = _correct_memories(alerts, merchant, amounts)
 
-    watching = [alert for alert in alerts if _is_watching(alert, now)]
+    watching = [alert for alert in alerts if is_watching(alert, now)]
     own = [alert for alert in watching if not alert.has_matches and alert.kind != Alert.Kind.LOW]
     offers = AlertOffers(own)
     to_check = []
@@ -67,11 +68,6 @@ def correct_alerts(
             if unmet:
                 to_recheck[alert.pk] = unmet
     recheck(to_recheck, Occasion.RECHECK, now=now)
-
-
-def _is_watching(alert: Alert, now: datetime) -> bool:
-    is_on = alert.state in (State.ARMED, State.FIRED) and not alert.deleted_at
-    return is_on and (alert.expires_at is None or alert.expires_at > now)
 
 
 def _correct_target(

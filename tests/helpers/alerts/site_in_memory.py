@@ -188,7 +188,7 @@ class SiteInMemory:
                 WINE,
                 OfferConditions(merchant_id=shop),
                 stated_price(offer),
-                *(offer.occurred_at, offer.updated_at, offer.event_id, offer.withdrawn_at, offer.is_lapsed),
+                *(offer.occurred_at, offer.updated_at, offer.event_id, offer.withdrawn_at, offer.is_unconfirmed),
             )
             for shop, offer in self.offers.items()
         ]
