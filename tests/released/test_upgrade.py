@@ -1148,7 +1148,8 @@ def test_its_kept_list_is_read_again_after_the_answer_that_prices_are_for_the_wh
 
     merchant_page = uploading.sign_in(Client()).get("/shops/merchants/mch_cave_lormeau")
     preview = uploading.press(merchant_page, "Change answers")
-    uploading.press(uploading.press(preview, "Show offers", **{"sheet0-unit": "case"}), "Publish prices")
+    asked = uploading.press(preview, "Show offers", **{"sheet0-unit": "case"})
+    uploading.press(uploading.press(asked, "Show offers", since="start"), "Publish prices")
     while run_pending(delayed=True):
         pass
 

@@ -38,7 +38,8 @@ def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
     since = file.read_with.corrects_since
     if last is None or (since and since > last.as_of):
         return False
-    if file.is_sent and file.sha256 == last.sha256 and find_replaced(file.read_with, last):
+    replaced = find_replaced(file.read_with, last).keys() - {"unit"}  # cents are held, unless a person vouches for them
+    if file.is_sent and file.sha256 == last.sha256 and replaced:
         return True
     if since and find_changed(file.read_with, file.sheets, last):
         return True
