@@ -169,6 +169,14 @@ def test_a_held_price_stays_held(operator, shop):
     assert list(HeldPrice.objects.values_list("native_price", "native_currency")) == [(6000, "EUR")]
 
 
+def test_the_held_price_of_a_wine_that_had_sold_out_stays_held(operator, shop):
+    send(shop, f"{BAROLO},60", days_ago=4)
+    send(shop, f"{BAROLO},sold out", days_ago=3)
+    send(shop, f"{BAROLO},6000", days_ago=2)
+    change_answers(operator, currency="EUR", since="start")
+    assert offers() == []
+
+
 def test_a_percentage_counts_from_the_corrected_price(operator, shop):
     send(shop, f"{BAROLO},900", days_ago=3)
     watch(kind=Alert.Kind.PERCENT, percent=Decimal(10))
