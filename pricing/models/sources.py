@@ -27,7 +27,7 @@ class PriceSource(models.Model):
     """
 
     class Kind(models.TextChoices):
-        FEED = "feed", "Product feed"
+        FEED = "feed", "Price list"
         SHOPIFY = "shopify", "Shopify"
         WOOCOMMERCE = "woocommerce", "WooCommerce"
         SITEMAP = "sitemap", "Product pages"
@@ -50,6 +50,13 @@ class PriceSource(models.Model):
     )
     kind = models.CharField(max_length=12, blank=True, choices=Kind, editable=False)
     url = models.TextField("list", blank=True, editable=False, help_text="The address of the list of products.")
+    entered_name = models.TextField(
+        blank=True, db_default="", editable=False, help_text="The merchant for which an operator has entered it."
+    )
+    # If the address is a page that links files. See pricing/following/links/.
+    chosen_link = models.JSONField(null=True, editable=False, help_text="The link on that page which we follow.")
+    link_choices = models.JSONField(null=True, editable=False, help_text="Its links, while an operator has to choose.")
+    digest = models.TextField(blank=True, db_default="", editable=False, help_text="A hash of its last file’s content.")
     format = models.CharField(max_length=20, blank=True, editable=False)
     folder = models.TextField(blank=True, db_default="", editable=False, help_text="Where the shop is on its host.")
     stated = models.JSONField(null=True, editable=False, help_text="Its last currency, market and countries.")

@@ -288,11 +288,13 @@ def test_each_release_continues_the_price_lists_of_the_other(
 ADDED_COLUMNS = (
     "merged_from of cellars_bottle",
     *(f"{column} of pricing_anyoffer" for column in ("listed_at", "reason", "state")),
-    *(f"{column} of pricing_cataloguesettings" for column in ("answers_since", "has_only_wines")),
-    *(f"{column} of pricing_cataloguefile" for column in ("coverage", "is_copy")),
+    *(f"{column} of pricing_cataloguesettings" for column in ("answers_since", "has_only_wines", "offline")),
+    *(f"{column} of pricing_cataloguefile" for column in ("coverage", "is_copy", "link_id")),
     *(f"{column} of pricing_listing" for column in ("is_sent_apart", "last_price", "reason", "state", "state_since")),
     *(f"{column} of pricing_listwait" for column in ("answer", "checked_at", "is_for_sale", "quantity")),
+    *(f"{column} of pricing_merchant" for column in ("order_email", "phone")),
     "taken_as of pricing_missingrow",
+    *(f"{column} of pricing_pricesource" for column in ("chosen_link", "digest", "entered_name", "link_choices")),
     "system_id of pricing_sitemappage",
 )
 # Deleting a wine or an account visits every table that the release's models know.
