@@ -80,6 +80,8 @@ def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(
         "UPLOAD_LIMITS": {
             "cellar-import": 50_000_000,
             "photo-new": 20_000_000,
+            "shop-add": 1,
+            "setup-shop": 1,
             "list-upload": 1,
             "admin:pricing_cataloguefile_add": 7,
         },

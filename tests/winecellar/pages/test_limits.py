@@ -76,7 +76,7 @@ def test_a_person_may_send_a_file_of_bottles_and_nothing_else_as_large(on_disk: 
     answer = alice.post("/cellar/import", {"file": SimpleUploadedFile("large.csv", b"x" * 7 * MEGABYTE)})
     assert answer.status_code == 413
     page = Page(answer.content.decode())
-    assert "Nothing was saved. Go back and choose a file of up to 6 MB." in page.words
+    assert "Nothing was saved. Go back and choose a file of up to 1 MB." in page.words
     assert page.faults == []
     assert on_disk == []
 
@@ -99,6 +99,15 @@ def test_a_form_that_stalls_is_blamed_on_the_connection(content_type: str) -> No
 def test_an_operator_may_send_a_merchants_list() -> None:
     charlie = with_app(User.objects.create_superuser("charlie@winecellar.example"))
     assert send(signed_in(charlie), "/admin/pricing/cataloguefile/add/", 4) == 200
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", ["/shops/add", "/setup/shop", "/shops/upload"])
+def test_only_staff_may_send_a_large_price_list(path: str, on_disk: list[str]) -> None:
+    assert send(signed_in(person("alice")), path, 4) == 413
+    assert on_disk == []
+    charlie = with_app(User.objects.create_superuser("charlie@winecellar.example"))
+    assert send(signed_in(charlie), path, 4) != 413
 
 
 def test_every_limited_route_exists() -> None:

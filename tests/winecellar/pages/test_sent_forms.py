@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
 import pytest
+from django.core.files.uploadedfile import SimpleUploadedFile
 from django.db import connection
 from django.test import Client
 
@@ -226,3 +227,15 @@ def test_the_database_does_not_show_the_invitation_to_which_signing_in_has_led(a
     assert form.send(browser, login=alice.email, password=PASSWORD)["Location"] == "/cellar/join/its-secret-key"
     remembered = CacheEntry.objects.get(key__contains="sent-form:")
     assert "its-secret-key" not in remembered.value
+
+
+def test_a_corrected_file_of_the_same_length_is_another_file(browser):
+    form = open_form(browser, "/cellar/import", "Preview import")
+
+    def send(price):
+        file = SimpleUploadedFile("wines.csv", f"Wine,Vintage,Quantity,Price\nClos Neuf,2019,6,{price}\n".encode())
+        return browser.post(form.action, form.values | {"file": file}, follow=True).text
+
+    assert "Clos Neuf" in send("60.00")
+    assert "You had already sent this form, so" in send("60.00")
+    assert "You had already sent this form, so" not in send("66.00")
