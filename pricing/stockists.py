@@ -1,6 +1,7 @@
 """Finds the shops that list some wines, when we last heard from each, and whether its prices still reach us.
 
-A shop counts even if its offer has sold out or lapsed: that is where the wine would return.
+A shop counts even if its offer has sold out or lapsed: that is where the wine would return. We hear from a merchant
+whose file is at a link when that file changes, and not when we check it.
 """
 
 from __future__ import annotations
@@ -26,6 +27,10 @@ from pricing.shopper import OfferConditions
 
 SHORTEST_TRIAL = timedelta(days=2)  # of retries: workers may have stood still while the rest of the site ran
 
+# Whether a `source` is a link to a merchant's file. A check of it confirms no price. Its `digest` outlasts its files.
+IS_LINK = """(source.kind = 'feed' AND (source.digest <> '' OR EXISTS (
+    SELECT FROM pricing_cataloguefile WHERE merchant_id = source.merchant_id AND link_id = source.id
+)))"""
 # The wines of each shop and pasted page. The listing of a page that nobody follows any more is not read.
 OF_WINES = f"""
 SELECT merchant_id, page_id, array_agg(wine_id) AS wine_ids FROM (
@@ -47,19 +52,24 @@ SELECT id AS merchant_id, NULL::bigint AS page_id, ARRAY[]::text[] AS wine_ids F
 UNION ALL
 SELECT merchant_id, id, ARRAY[]::text[] FROM pricing_pricesource WHERE kind = 'page' AND followed_at IS NOT NULL
 """
-SENT_FILES = "pricing_cataloguefile WHERE merchant_id = merchant.id AND (settings ? 'source') IS NOT TRUE"
+FILES = "pricing_cataloguefile WHERE merchant_id = merchant.id"
+IS_SENT = "(settings ? 'source') IS NOT TRUE"
+HAS_PRICES = "status = 'done' AND rows > rejected"
 #   source     the pasted page, or the shop if we follow it. A list that is only too short counts as read
 #   sent       when the merchant itself last sent prices
+#   linked     when the file at its link last changed
 #   heard      when prices last reached us in any way
 STOCKISTS = f"""
 SELECT stockist.*, merchant.name, merchant.delivers_to, sent.at AS sent_at, heard.at AS heard_at,
-       source.failures, source.is_only_short, source.unchecked_at, merchant.silence_warned_at,
-       (SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND coverage <> 'late'
-           AND received_at > heard.at) AS refused_at
+       source.failures, source.is_only_short, source.unchecked_at, source.is_link, merchant.silence_warned_at,
+       greatest(source.read_at, heard.at) AS reached_at,
+       (SELECT min(received_at) FROM {FILES} AND ({IS_SENT} OR link_id IS NOT NULL)
+           AND status = 'refused' AND coverage <> 'late' AND received_at > heard.at) AS refused_at
 FROM ({{stockists}}) stockist JOIN pricing_merchant merchant ON merchant.id = stockist.merchant_id
 LEFT JOIN LATERAL (
     SELECT failures, least(stopped_at, paused_at) AS unchecked_at, short.received_at >= checked_at AS is_only_short,
-           greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at
+           greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at,
+           {IS_LINK} AS is_link
     FROM pricing_pricesource source
     LEFT JOIN pricing_cataloguefile short ON short.id = file_id AND short.coverage = 'unsure' AND short.status = 'done'
     WHERE followed_at IS NOT NULL
@@ -69,11 +79,15 @@ LEFT JOIN LATERAL (
 LEFT JOIN LATERAL (
     SELECT greatest(
         (SELECT max(last_at) FROM pricing_shoprhythm WHERE merchant_id = merchant.id),
-        (SELECT received_at FROM {SENT_FILES} AND status = 'done' AND rows > rejected ORDER BY id DESC LIMIT 1)) AS at
+        (SELECT received_at FROM {FILES} AND {IS_SENT} AND {HAS_PRICES} ORDER BY id DESC LIMIT 1)) AS at
     WHERE page_id IS NULL OFFSET 0
 ) sent ON true
+LEFT JOIN LATERAL (
+    SELECT received_at AS at FROM {FILES} AND source.is_link AND link_id IS NOT NULL AND {HAS_PRICES}
+    ORDER BY id DESC LIMIT 1
+) linked ON true
 CROSS JOIN LATERAL (
-    SELECT coalesce(greatest(source.read_at, sent.at),
+    SELECT coalesce(greatest(CASE WHEN NOT source.is_link THEN source.read_at END, sent.at, linked.at),
                     (SELECT max(seen_at) FROM pricing_anyoffer WHERE merchant_id = merchant.id)) AS at OFFSET 0
 ) heard
 """  # noqa: S608
@@ -87,11 +101,15 @@ class Trouble(StrEnum):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Stockist:
-    """A shop, or one pasted page of it. The wines of one query share the object."""
+    """A shop, or one pasted page of it. The wines of one query share the object.
+
+    `reached_at` is later than `heard_at` if we have since found the file at its link unchanged.
+    """
 
     merchant_id: str
     name: str
     heard_at: datetime | None
+    reached_at: datetime | None = None
     page_id: int | None = None
     delivers_to: tuple[str, ...] = ()
     trouble: Trouble | None = None
@@ -132,7 +150,7 @@ def list_all_stockists() -> list[Stockist]:
 def _load(stockists: str, wine_ids: Collection[str]) -> dict[Stockist, list[str]]:
     statement = STOCKISTS.format(stockists=stockists)
     rows = fetch_all(statement, {"wines": list(wine_ids)}, using=router.db_for_read(Merchant))
-    alarms = missing_prices.find_open_alarms() if any(row.sent_at for row in rows) else {}
+    alarms = missing_prices.find_open_alarms() if any(row.sent_at or row.is_link for row in rows) else {}
     return {_make_stockist(row, alarms.get(row.merchant_id)): row.wine_ids for row in rows}
 
 
@@ -142,6 +160,7 @@ def _make_stockist(row: Any, alarm_at: datetime | None) -> Stockist:
         merchant_id=row.merchant_id,
         name=row.name,
         heard_at=row.heard_at,
+        reached_at=row.reached_at,
         page_id=row.page_id,
         delivers_to=tuple(row.delivers_to or ()),
         trouble=trouble,
@@ -155,11 +174,13 @@ def _find_trouble(row: Any, alarm_at: datetime | None) -> tuple[Trouble | None, 
     is_checked = row.failures is not None and row.unchecked_at is None
     if is_checked:
         sends_changes = row.sent_at and timezone.now() - row.sent_at < settings.SOURCE_GRACE_PERIOD
-        is_unreadable = row.failures and not (row.is_only_short or sends_changes)
-        return (Trouble.UNREADABLE, row.heard_at) if is_unreadable else (None, None)
+        if row.failures and not (row.is_only_short or sends_changes):
+            return Trouble.UNREADABLE, row.reached_at
+        if not row.is_link:
+            return None, None
     has_taken_over = row.sent_at == row.heard_at
     if row.unchecked_at and not has_taken_over:
-        return Trouble.UNCHECKED, row.heard_at if row.failures else row.unchecked_at
+        return Trouble.UNCHECKED, row.reached_at if row.failures else row.unchecked_at
     signs = (row.refused_at, alarm_at, row.silence_warned_at)
     since_heard = [at for at in signs if at and row.heard_at and at > row.heard_at]
     return (Trouble.SILENT, min(since_heard)) if since_heard else (None, None)

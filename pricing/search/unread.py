@@ -31,10 +31,11 @@ MAX_COUNTED = 300  # each is looked up in its listing
 SHOPS_SHOWN, PRODUCTS_SHOWN = 10, 20
 
 # The merchants whose wines we add. `is_followed`: we follow the shop, and it has sent no list of its own since.
+# A file at a link is such a list: it confirms its prices only when it changes, and its link may be private.
 SHOPS = """
 SELECT merchant.id, merchant.name, merchant.delivers_to, catalogue.as_of AS listed_at, source.paused_at,
        source.id AS source_id, source.id IS NOT NULL AND (
-           SELECT settings ? 'source' FROM pricing_cataloguefile
+           SELECT settings ? 'source' AND link_id IS NULL FROM pricing_cataloguefile
            WHERE merchant_id = merchant.id AND settings IS NOT NULL ORDER BY id DESC LIMIT 1
        ) IS TRUE AS is_followed
 FROM pricing_merchant merchant
