@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
 from datetime import date
 from decimal import Decimal
 from typing import Any, NamedTuple
 
 from pricing.money.conversion import Converted, CurrencyAmount
+from pricing.offers.enquiry import Enquiry
 from pricing.offers.labels import describe_last_seen, describe_terms
 from pricing.terms import PLAIN
 
@@ -20,6 +22,7 @@ class OfferFacts(NamedTuple):
     the date of the exchange rate. `case_price` is in the merchant's currency. `title` is the merchant's, in quotes.
     `last_seen_on` is set if the offer had not been confirmed for days. `usual` and `lowest` are the wine's usual price
     and its lowest before, written by `dump_amount`. `highest` is the price that the alert had noted before.
+    `enquiry` is set if the offer has no link.
     """
 
     terms: str = PLAIN
@@ -38,6 +41,7 @@ class OfferFacts(NamedTuple):
     lowest_on: date | None = None
     title: str = ""
     last_seen_on: date | None = None
+    enquiry: Enquiry | None = None
 
     @property
     def terms_label(self) -> str:
@@ -61,6 +65,8 @@ class OfferFacts(NamedTuple):
         }
         days = {name: date.fromisoformat(value) for name, value in known.items() if name in DAYS}
         values: dict[str, Any] = {**known, **amounts, **days}
+        if "enquiry" in known:
+            values["enquiry"] = Enquiry(**known["enquiry"])
         return cls(**values)
 
 
@@ -70,6 +76,8 @@ NO_FACTS = OfferFacts()
 def _as_json(value: Any) -> Any:
     if isinstance(value, CurrencyAmount):
         return [f"{value.amount:f}", value.currency]
+    if isinstance(value, Enquiry):
+        return asdict(value)
     return value.isoformat() if isinstance(value, date) else value
 
 

@@ -7,6 +7,7 @@ from collections.abc import Collection
 from alerts.decide.inputs import OfferNow
 from alerts.decide.market import Viewpoint, WineMarket
 from alerts.offer_facts import OfferFacts, original
+from pricing.enquiries import load_enquiries
 from pricing.listings.shop_titles import load_titles
 from pricing.money.conversion import Converted, CurrencyAmount, dump_amount
 from pricing.offers.labels import last_seen_day
@@ -29,9 +30,13 @@ def describe_offer(market: WineMarket, offer: OfferNow) -> OfferFacts:
 
 
 def describe_for_emails(market: WineMarket, viewpoints: Collection[Viewpoint]) -> dict[Viewpoint, OfferFacts]:
-    """Adds the shop's title, the usual price and the lowest to each best offer: 1 query. Their past must be loaded."""
+    """Adds the shop's title, the enquiry, the usual price and the lowest to each best offer: 2 queries.
+
+    Their past must be loaded.
+    """
     wines = {viewpoint: market.describe(viewpoint) for viewpoint in viewpoints}
-    titles = load_titles({wine.best.wine_id for wine in wines.values() if wine.best})
+    wine_ids = {wine.best.wine_id for wine in wines.values() if wine.best}
+    titles, enquiries = load_titles(wine_ids), load_enquiries(wine_ids)
     facts = {}
     for viewpoint, wine in wines.items():
         if wine.best is None or wine.past is None:
@@ -39,6 +44,7 @@ def describe_for_emails(market: WineMarket, viewpoints: Collection[Viewpoint]) -
         usual, lowest = wine.past.usual, wine.past.lowest_before
         facts[viewpoint] = describe_offer(market, wine.best)._replace(
             title=titles.get((wine.best.wine_id, wine.best.key), ""),
+            enquiry=enquiries.get((wine.best.wine_id, wine.best.key)),
             usual=dump_amount(usual) if usual else "",
             lacks_usual=usual is None,
             lowest=dump_amount(lowest.price) if lowest else "",

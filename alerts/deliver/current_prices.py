@@ -38,7 +38,7 @@ class CurrentPrices:
             self._viewpoints[row.pk] = Viewpoint.of(read_terms(row.alert), shopper, wines[row.pk], is_checked=True)
 
     def load_past(self, notifications: Collection[Notification]) -> None:
-        """Loads what the rule and `set_best_offer` need: at most 3 queries."""
+        """Loads what the rule and `set_best_offer` need: at most 4 queries."""
         viewpoints = {self._viewpoints[row.pk] for row in notifications}
         load_past(self._market, viewpoints)
         self._facts = describe_for_emails(self._market, viewpoints)

@@ -59,6 +59,7 @@ class MerchantForm(forms.ModelForm):  # type: ignore[type-arg]
         required=False,
         help_text="Where the shop is.",
     )
+    phone = forms.CharField(required=False, max_length=60, help_text="Shown with offers that have no link.")
     delivers_to = forms.CharField(
         required=False,
         widget=forms.TextInput(attrs={"class": "vTextField"}),

@@ -47,6 +47,19 @@ class SentAlert:
     reason: str = ""  # of a line without a target, such as “back in stock”
     history: str = ""  # “usually $52.00; lowest $38.00 in March”. Both are stored in the default format
     shop_url: str = ""
+    ask_url: str = ""  # of a prepared email, if the offer has no link
+    order_note: str = ""  # the product code and the phone, if the offer has no link
+
+
+# The fields of SentAlert that a stored week has as lists of their own, and the keys of these.
+STORED_BESIDE_FIRED = {
+    "title": "fired_titles",
+    "reason": "fired_reasons",
+    "history": "fired_histories",
+    "shop_url": "fired_shop_urls",
+    "ask_url": "fired_ask_urls",
+    "order_note": "fired_order_notes",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,10 +214,8 @@ def to_json(week: Week) -> dict[str, Any]:
     """Returns the week as JSON values, with amounts as strings."""
     stored = {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
     # The stored form has these beside the lines and the cellar. Older summaries lack them.
-    stored["fired_titles"] = [line.pop("title") for line in stored["fired"]]
-    stored["fired_reasons"] = [line.pop("reason") for line in stored["fired"]]
-    stored["fired_histories"] = [line.pop("history") for line in stored["fired"]]
-    stored["fired_shop_urls"] = [line.pop("shop_url") for line in stored["fired"]]
+    for name, key in STORED_BESIDE_FIRED.items():
+        stored[key] = [line.pop(name) for line in stored["fired"]]
     if stored["cellar"]:
         stored["by_prices"] = stored["cellar"].pop("by_prices")
     return stored
@@ -227,14 +238,10 @@ def from_json(stored: dict[str, Any]) -> Week:
     cellar = stored.get("cellar")
     lines = stored.get("lines", stored)  # some stored weeks have their lists under this key
     entries, by_alert = lines.get("fired", []), stored.get("titles", {})  # some stored weeks have titles by alert
-    titles = stored.get("fired_titles") or [by_alert.get(str(entry["alert_id"]), "") for entry in entries]
-    reasons = stored.get("fired_reasons") or [""] * len(entries)
-    histories = stored.get("fired_histories") or [""] * len(entries)
-    shop_urls = stored.get("fired_shop_urls") or [""] * len(entries)
-    fired = [
-        load(entry) | {"title": title, "reason": reason, "history": history, "shop_url": shop_url}
-        for entry, title, reason, history, shop_url in zip(entries, titles, reasons, histories, shop_urls, strict=True)
-    ]
+    fired = [load(entry) | {"title": by_alert.get(str(entry["alert_id"]), "")} for entry in entries]
+    for name, key in STORED_BESIDE_FIRED.items():
+        for entry, value in zip(fired, stored.get(key) or (), strict=False):
+            entry[name] = value
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],
         drop_count=stored.get("drop_count", 0),

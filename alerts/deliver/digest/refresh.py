@@ -22,7 +22,7 @@ from alerts.deliver.digest.parts import WantedParts
 from alerts.deliver.price_check import check_prices, find_met, withdraw_unwanted
 from alerts.deliver.same_offers import ReportedOffer, offer_of
 from alerts.eligibility import is_on, is_still_wanted
-from alerts.labels import chosen_price, describe_shop, name_with_size, price_history, shop_url
+from alerts.labels import ask_url, chosen_price, describe_shop, name_with_size, order_note, price_history, shop_url
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import find_drops, is_reduced
 from pricing.money.conversion import original_of
@@ -112,6 +112,8 @@ def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAler
         reason=row.reason if row.target is None and row.new_price == decided_price else "",
         history=history,
         shop_url=shop_url(row),
+        ask_url=ask_url(row),
+        order_note=order_note(row),
     )
 
 

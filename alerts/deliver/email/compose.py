@@ -56,6 +56,7 @@ def _compose(
         "why_emailed": labels.why_emailed(alert),
         "notify_again": labels.notify_again(alert),
         "shop_url": labels.shop_url(notification),
+        "enquiry": notification.facts.enquiry,
         "picture_url": email_picture_url(notification.wine, picture),
         "wine_url": labels.wine_url(notification),
         "alert_url": labels.alert_url(notification),

@@ -83,6 +83,8 @@ def _describe_wine(row: Notification) -> dict[str, object]:
         "title": "" if has_same_words(row.facts.title, row.wine.display_name) else row.facts.title,
         "wine_url": labels.wine_url(row),
         "shop_url": labels.shop_url(row),
+        "ask_url": labels.ask_url(row),
+        "order_note": labels.order_note(row),
     }
 
 

@@ -285,13 +285,13 @@ def test_the_page_takes_a_fixed_number_of_queries(
         alert(str(20 + number))
     described(wine(), *(wine(str(year), vintage=year) for year in range(2000, 2010)))
     # The wine, other vintages, all their offers, its titles and history, near names, the picture, its
-    # days, its usual price, how often it is checked; 7 to search for similar wines.
-    with django_assert_num_queries(17):
+    # days, its usual price, how often it is checked, how to order without a link; 7 to search for similar wines.
+    with django_assert_num_queries(18):
         stranger.get(f"{MONTROSE}?target=100&merchant=mch_083")
-    with django_assert_num_queries(17):
+    with django_assert_num_queries(18):
         stranger.get(f"{MONTROSE}?range=all")
     # The session, the person, their address, what is unread; their alerts and cellar; pasted pages.
-    with django_assert_num_queries(17 + 4 + 2 + 1):
+    with django_assert_num_queries(18 + 4 + 2 + 1):
         as_alice.get(MONTROSE)
 
 

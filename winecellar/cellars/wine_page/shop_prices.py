@@ -14,6 +14,7 @@ from alerts.views import promises
 from alerts.views.forms import AlertForm, WineAlertForm
 from alerts.views.selectors import AlertCard
 from alerts.views.similar_wines import list_similar_wines
+from pricing.enquiries import load_enquiries
 from pricing.history.chart import daily_steps, find_range, first_price_at, is_worth_a_chart, list_ranges, lowest_step
 from pricing.history.chart_drawing import draw
 from pricing.history.daily_store import all_days
@@ -43,10 +44,12 @@ def describe_shop_prices(
     offers = prices.all_offers
     history = load_histories([wine.pk], since=prices.until - USUAL_PERIOD)[wine.pk]
     past = PastPrices(history, offers.of(wine.pk), prices.shopper, offers.converter, now=prices.until)
+    without_link = {offer.wine_id for offer in prices.offers if not offer.details["url"]}
     on_chart = next((card for card in my_alerts if _is_on_chart(card.alert, currency)), None)
     return {
         "similar_wines": list_similar_wines(wine, ticked=form.ticked_ids if isinstance(form, AlertForm) else []),
         "titles": load_titles([wine.pk], using=router.db_for_read(Listing)),
+        "enquiries": load_enquiries(without_link, using=router.db_for_read(Listing)),
         "pictures": find_pictures([wine.pk]),
         "prices": prices,
         "currency": currency,

@@ -21,6 +21,7 @@ from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.models import Delivery, JobRun, LoggedMessage
 from jobs.scheduler.job import CatchUp, load_schedule
 from jobs.worker.process.draining import drain
+from pricing.models import Merchant
 from tests.helpers.alerts.digests import DAY, SLOT, Worth, fell, make, parts, watcher
 from tests.helpers.cast import merchant, person, wine
 from tests.helpers.pages.html import rows
@@ -40,6 +41,7 @@ def outbox() -> Iterator[None]:
 def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     fell()
+    Merchant.objects.update(website="https://shop-x.example")
     price_alert, met = watcher(target="150.00"), watcher(target="170.00")
     Notification.objects.create(
         alert=met, event_id="evt_1", new_price="166.00", target="170.00",

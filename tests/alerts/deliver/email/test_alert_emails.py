@@ -16,6 +16,7 @@ from alerts.deliver.email.compose import compose
 from alerts.models import Alert, Notification, Suppression
 from jobs.models import DeadLetter, Delivery
 from jobs.worker.process.draining import drain
+from pricing.models import Merchant
 from tests.helpers.cast import alert, merchant, person, price, wine
 from tests.helpers.pages.html import rows
 from winecellar.accounts.models import User
@@ -46,6 +47,7 @@ def part(message: EmailMessage, kind: str) -> str:
 
 def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
+    Merchant.objects.filter(pk=merchant().pk).update(website="https://shop-x.example")
     price_alert = alert("160.00")
     price("189.00", minutes=-30 * 24 * 60)
     drain()
