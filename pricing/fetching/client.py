@@ -72,10 +72,11 @@ class OversizedError(FetchError):
 
 
 class DisallowedError(FetchError):
-    """The host's robots.txt forbids us to read the URL."""
+    """The host's robots.txt forbids us to read the URL. `url` is the forbidden one, which a redirect may have named."""
 
-    def __init__(self) -> None:
-        super().__init__("The site’s robots.txt does not allow us to read it.")
+    def __init__(self, reason: str = "The site’s robots.txt does not allow us to read it.", *, url: str = "") -> None:
+        super().__init__(reason)
+        self.url = url
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,7 +167,7 @@ def _check_robots(url: str, *, priority: bool) -> float:
     """Returns the host's crawl delay in seconds. Raises FetchError if its robots.txt forbids the URL."""
     robots = load_robots(url, priority=priority)
     if not robots.allows(url):
-        raise DisallowedError
+        raise DisallowedError(url=url)
     return robots.crawl_delay
 
 
