@@ -20,8 +20,8 @@ STORED_AS = {
 
 
 class Origin(StrEnum):
-    SENT = auto()  # by the merchant, or by an operator for it
-    DOWNLOAD = auto()  # of a followed shop
+    SENT = auto()  # the merchant's own file: from it, from an operator, or from its link
+    DOWNLOAD = auto()  # of a followed shop's products
     INTERRUPTED_DOWNLOAD = auto()  # what that shop had sent before it stopped answering
     EXPORT_OF_FOLLOWED_SHOP = auto()  # sent, although our downloads give this WooCommerce shop's prices
 
@@ -48,7 +48,7 @@ class ImportSettings:
     answers_since: str | None = None  # in ISO 8601
 
     # What the download has found
-    source: int | None = None  # the followed shop
+    source: int | None = None  # the followed shop or link
     stated_currency: str | None = None
     lapses_unpriced: bool = False  # a row in stock without a price is a product whose price we could not read
     has_unread_pages: bool = False
@@ -80,7 +80,7 @@ class ImportSettings:
     def from_json(cls, stored: Mapping[str, Any]) -> ImportSettings:
         keys = {each.name: STORED_AS.get(each.name, each.name) for each in fields(cls)}
         values = {name: stored[key] for name, key in keys.items() if key in stored}
-        if "source" in stored:
+        if "source" in stored and "link" not in stored:
             origin = Origin.INTERRUPTED_DOWNLOAD if stored.get("partial") else Origin.DOWNLOAD
         else:
             origin = Origin.EXPORT_OF_FOLLOWED_SHOP if stored.get("partial") else Origin.SENT
@@ -89,4 +89,6 @@ class ImportSettings:
     def as_json(self) -> dict[str, Any]:
         stored = {STORED_AS.get(name, name): value for name, value in asdict(self).items() if value is not None}
         stored["partial"] = stored.pop("origin") in (Origin.INTERRUPTED_DOWNLOAD, Origin.EXPORT_OF_FOLLOWED_SHOP)
+        if self.origin is Origin.SENT and self.source is not None:
+            stored["link"] = True
         return stored

@@ -177,3 +177,12 @@ class EndReason(StrEnum):
 
 
 _BY_CODE = {reason.value: reason for reason in EndReason}
+# We have stopped believing a merchant's whole list, although it has not taken these rows out of it.
+ENDS_OF_LISTS = (
+    EndReason.MERCHANT_SILENT,
+    EndReason.SHOP_UNREADABLE,
+    EndReason.SHOP_PAUSED,
+    EndReason.NO_LONGER_FOLLOWED,
+    EndReason.ENDED_BY_OPERATOR,
+    EndReason.NOT_CONFIRMED,
+)

@@ -27,10 +27,6 @@ from pricing.shopper import OfferConditions
 
 SHORTEST_TRIAL = timedelta(days=2)  # of retries: workers may have stood still while the rest of the site ran
 
-# Whether a `source` is a link to a merchant's file. A check of it confirms no price. Its `digest` outlasts its files.
-IS_LINK = """(source.kind = 'feed' AND (source.digest <> '' OR EXISTS (
-    SELECT FROM pricing_cataloguefile WHERE merchant_id = source.merchant_id AND link_id = source.id
-)))"""
 # The wines of each shop and pasted page. The listing of a page that nobody follows any more is not read.
 OF_WINES = f"""
 SELECT merchant_id, page_id, array_agg(wine_id) AS wine_ids FROM (
@@ -69,7 +65,7 @@ FROM ({{stockists}}) stockist JOIN pricing_merchant merchant ON merchant.id = st
 LEFT JOIN LATERAL (
     SELECT failures, least(stopped_at, paused_at) AS unchecked_at, short.received_at >= checked_at AS is_only_short,
            greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at,
-           {IS_LINK} AS is_link
+           source.kind = 'feed' AS is_link
     FROM pricing_pricesource source
     LEFT JOIN pricing_cataloguefile short ON short.id = file_id AND short.coverage = 'unsure' AND short.status = 'done'
     WHERE followed_at IS NOT NULL

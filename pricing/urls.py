@@ -7,22 +7,23 @@ from pricing.corrections import views as corrections_views
 from pricing.fetching import views as fetching_views
 from pricing.following.pasted import views as pages_views
 from pricing.following.sources import views as sources_views
+from pricing.merchants.views import merchant, preview, shops
 from pricing.pictures import views as pictures_views
 from pricing.search import views as search_views
-from pricing.uploads import views as uploads_views
 
 urlpatterns = [
     path("wines", views.wine_list, name="wines"),
     path("wines/suggestions", search_views.suggestions, name="wine-suggestions"),
     path("wines/<str:wine_id>/prices.csv", views.prices_csv, name="prices-csv"),
     path("wines/<str:wine_id>/report/<slug:merchant_id>", corrections_views.report_price, name="wine-report"),
-    path("shops", sources_views.shop_list, name="shops"),
-    path("shops/add", sources_views.add_shop, name="shop-add"),
+    path("shops", shops.shop_list, name="shops"),
+    path("shops/add", shops.add_merchant, name="shop-add"),
     path("shops/<int:pk>", sources_views.shop_page, name="followed-shop"),
     path("shops/<int:pk>/wines", sources_views.shop_wines, name="shop-wines"),
-    path("shops/upload", uploads_views.upload_list, name="list-upload"),
-    path("shops/lists/<int:pk>", uploads_views.preview_list, name="list-preview"),
-    path("shops/merchants/<slug:merchant_id>", uploads_views.merchant_page, name="list-merchant"),
+    path("shops/upload", shops.add_merchant, name="list-upload"),
+    path("shops/lists/<int:pk>", preview.preview_list, name="list-preview"),
+    path("shops/lists/<int:pk>/answers", preview.open_answers, name="list-answers"),
+    path("shops/merchants/<slug:merchant_id>", merchant.merchant_page, name="list-merchant"),
     path("shops/rates", sources_views.change_rate_subscription, name="rate-subscription"),
     path("shops/requested", pages_views.requested_shops, name="requested-shops"),
     path("shops/requested/<int:pk>", pages_views.decide, name="requested-shop"),

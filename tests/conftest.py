@@ -173,7 +173,7 @@ def _long_time_limits() -> Iterator[None]:
         name: value for name, value in vars(time_limits).items() if name.isupper() and isinstance(value, timedelta)
     }
     with override_settings(**limits), pytest.MonkeyPatch.context() as patch:
-        patch.setattr("pricing.uploads.previews.SECONDS_IN_REQUEST", time_limits.WAIT_TIMEOUT)
+        patch.setattr("pricing.previews.drafts.SECONDS_IN_REQUEST", time_limits.WAIT_TIMEOUT)
         yield
 
 

@@ -8,10 +8,10 @@ from alerts import hooks as alert_hooks
 from alerts.hooks import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
-from pricing.catalogues.answers import open_questions
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
 from pricing.freshness import missing_prices
+from pricing.previews import open_questions
 from winecellar.config.setups import Setup
 from winecellar.deployment.disk import alarms as disk_alarms
 from winecellar.event_schemas import MESSAGES

@@ -1,7 +1,6 @@
 """Tells how often we check the prices of a wine or of alerts, and when their emails arrive.
 
 A page has one such statement. Merchants send each change at once, but we read followed shops and pages once a day.
-A file at a link counts as sent: its prices are as old as its last change, however often we check it.
 """
 
 from __future__ import annotations
@@ -26,11 +25,9 @@ from alerts.labels import CheckInterval
 from alerts.models import Alert, AlertMatch
 from jobs.lib.database import fetch_tuples
 from pricing.models import Wine
-from pricing.stockists import IS_LINK
 from winecellar.accounts.emails import select_outages
 
 IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
-IS_READ_DAILY = f"{IS_CHECKED} AND kind <> 'page' AND NOT {IS_LINK}"
 # How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
 # The first offer of a wine, or one of another vintage or for a search, may come from any shop that we follow.
 # A pasted bottle, private or public, has no offer until it is first in stock.
@@ -41,9 +38,9 @@ SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
 FROM wanted JOIN pricing_anyoffer offer
   ON offer.wine_id = wanted.wine_id AND offer.merchant_id = coalesce(wanted.merchant_id, offer.merchant_id)
 CROSS JOIN LATERAL (
-    SELECT bool_or({IS_READ_DAILY}) AS is_followed, bool_or({IS_CHECKED} AND kind = 'page') AS has_page,
+    SELECT bool_or({IS_CHECKED} AND kind <> 'page') AS is_followed, bool_or({IS_CHECKED}) AS has_page,
            bool_or(stopped_at IS NULL AND paused_at IS NOT NULL) AS is_paused, max(stopped_at) AS stopped_at
-    FROM pricing_pricesource source WHERE merchant_id = offer.merchant_id AND followed_at IS NOT NULL
+    FROM pricing_pricesource WHERE merchant_id = offer.merchant_id AND followed_at IS NOT NULL
 ) source
 UNION
 SELECT 'page' FROM wanted
@@ -58,9 +55,9 @@ JOIN pricing_followedbottle bottle ON bottle.source_id = source.id AND bottle.li
 UNION
 SELECT 'daily' FROM wanted
 WHERE (awaits_others OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
-  AND EXISTS (SELECT FROM pricing_pricesource source
-              WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id)
-                AND followed_at IS NOT NULL AND {IS_READ_DAILY})
+  AND EXISTS (SELECT FROM pricing_pricesource
+              WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id) AND kind <> 'page'
+                AND followed_at IS NOT NULL AND {IS_CHECKED})
 """  # noqa: S608  (constants)
 
 

@@ -9,17 +9,13 @@ from django import forms
 from django.conf import settings
 from django.contrib import admin, messages
 from django.contrib.admin.widgets import AdminRadioSelect, AdminSplitDateTime
-from django.core.exceptions import PermissionDenied
 from django.db import transaction
 from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import get_object_or_404
-from django.urls import URLPattern, path
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin, redirect_to_record
 from pricing import labels
-from pricing.admin.catalogue_columns import choose_columns
 from pricing.admin.editing import EditingAdmin
 from pricing.catalogues import files
 from pricing.catalogues.answers import changed_answers, column_choices
@@ -97,16 +93,6 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
 
     def has_review_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.change_cataloguesettings")
-
-    def get_urls(self) -> list[URLPattern]:
-        view = self.admin_site.admin_view(self.columns_view)
-        return [path("<int:file_id>/columns/", view, name="pricing_cataloguefile_columns"), *super().get_urls()]
-
-    def columns_view(self, request: HttpRequest, file_id: int) -> HttpResponse:
-        if not (self.has_review_permission(request) and self.has_add_permission(request)):
-            raise PermissionDenied
-        file = get_object_or_404(self.get_queryset(request).filter(sheets__0__isnull=False), pk=file_id)
-        return choose_columns(self, request, file)
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
         return ("merchant", "upload", "as_of") if obj is None else self.detail_fields
@@ -224,7 +210,7 @@ def _list_sent_files(stored: CatalogueSettings | None) -> list[CatalogueFile]:
         return []
     imported = row_source.imported_files(stored.pk).only("name", "as_of", "is_copy", "settings")
     last = imported.first()
-    return list(imported.exclude(settings__has_key="source")) if last and last.is_sent else []
+    return list(imported.filter(files.IS_SENT)) if last and last.is_sent else []
 
 
 @admin.register(CatalogueSettings)

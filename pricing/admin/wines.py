@@ -25,7 +25,7 @@ from jobs.lib.plurals import count_of
 from pricing import labels
 from pricing.admin.editing import EditingAdmin
 from pricing.countries import COUNTRIES
-from pricing.freshness import lapses
+from pricing.listings import whole_list
 from pricing.listings.identifying import wines
 from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, PriceHistory, Wine
 from pricing.names import codes
@@ -103,7 +103,7 @@ class MerchantAdmin(EditingAdmin):
     def end_offers(self, request: HttpRequest, queryset: QuerySet[Merchant]) -> None:
         for merchant in queryset.order_by("pk"):
             with transaction.atomic():  # the change and its log entry
-                offers = count_of(lapses.end_all_offers(merchant=merchant, now=timezone.now()), "offer")
+                offers = count_of(whole_list.end_all_offers(merchant=merchant, now=timezone.now()), "offer")
                 self.log_change(request, merchant, f"Ended {offers}.")
             self.message_user(request, labels.OFFERS_ENDED.format(offers=offers, shop=merchant.name))
 

@@ -33,6 +33,8 @@ COPY_PIECES = """
 INSERT INTO pricing_cataloguepiece (file_id, number, data)
 SELECT %(copy)s, number, data FROM pricing_cataloguepiece WHERE file_id = %(file)s
 """
+COPIED_FIELDS = ("merchant", "name", "sha256", "bytes", "charset", "settings", "link_id")
+IS_SENT = Q(settings__isnull=True) | ~Q(settings__has_key="source") | Q(link_id__isnull=False)  # as `is_sent`
 IS_DRAFT = Q(status=Status.UPLOADED, queued=False, preview__isnull=False)
 
 
@@ -53,6 +55,7 @@ def receive(
     by: str,
     now: datetime,
     charset: str = "",
+    link_id: int | None = None,
 ) -> CatalogueFile:
     """Stores a file, each piece in its own transaction. With `send`, a worker will import it.
 
@@ -60,7 +63,7 @@ def receive(
     with it. Raises FileTooLargeError, and any error of `data`.
     """
     file = CatalogueFile.objects.create(
-        merchant=merchant, name=name[-200:], as_of=as_of, received_at=now, charset=charset[:40]
+        merchant=merchant, name=name[-200:], as_of=as_of, received_at=now, charset=charset[:40], link_id=link_id
     )
     digest, size = hashlib.sha256(), 0
     try:
@@ -84,8 +87,8 @@ def receive(
 
 
 def select_sent() -> QuerySet[CatalogueFile]:
-    """Returns the files that merchants have sent, or operators for them, without those that nobody has published."""
-    files = CatalogueFile.objects.filter(Q(settings__isnull=True) | ~Q(settings__has_key="source"))
+    """Returns the merchants' own files, however they came, without those that nobody has published."""
+    files = CatalogueFile.objects.filter(IS_SENT)
     return files.exclude(status=Status.RECEIVING).exclude(status=Status.UPLOADED, queued=False)
 
 
@@ -110,7 +113,7 @@ def copy(
     `is_copy`: the merchant has not sent it again.
     """
     with transaction.atomic():
-        same = {name: getattr(file, name) for name in ("merchant", "name", "sha256", "bytes", "charset", "settings")}
+        same = {name: getattr(file, name) for name in COPIED_FIELDS}
         new = CatalogueFile.objects.create(
             **same, as_of=as_of, received_at=now, status=Status.UPLOADED, is_copy=is_copy
         )
@@ -124,12 +127,16 @@ def copy(
     return new
 
 
-def date_as_original(file: CatalogueFile) -> None:
-    """Gives an imported copy the time at which its content arrived, so that it is no sign of life of its merchant."""
+def date_by_content(file: CatalogueFile) -> None:
+    """Dates an imported copy or a link's file by the merchant's last sign of life, from which its silence counts."""
     originals = select_sent().filter(merchant=file.merchant_id, sha256=file.sha256, is_copy=False, pk__lt=file.pk)
-    if original := originals.order_by("-pk").first():
+    if file.is_copy and (original := originals.order_by("-pk").first()):
         file.received_at = original.received_at
-        file.save(update_fields=["received_at"])
+    elif file.link_id:
+        file.received_at = file.as_of
+    else:
+        return
+    file.save(update_fields=["received_at"])
 
 
 def queue_import(file: CatalogueFile) -> None:

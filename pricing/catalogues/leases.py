@@ -26,7 +26,7 @@ from pricing.catalogues.rows import staging
 from pricing.catalogues.rows.problems import Problems
 from pricing.file_coverage import Coverage
 from pricing.import_settings import Origin
-from pricing.models import CatalogueFile, CatalogueSettings, PriceSource
+from pricing.models import CatalogueFile, CatalogueSettings, ListedBefore, PriceSource
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -135,21 +135,22 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     file.save(update_fields=["status", "error", "finished_at"])
     source_id = file.read_with.source
     is_interrupted = file.read_with.origin is Origin.INTERRUPTED_DOWNLOAD  # its check is still going on, or has failed
-    if source_id is not None and not is_interrupted:
+    if source_id is not None and not (is_interrupted or file.is_copy):
         source = PriceSource.objects.filter(pk=source_id)
         if status == Status.DONE:  # the shop answers again
             source.exclude(unanswered_since=None).update(unanswered_since=None)
-        if failure := _describe_failure(file):
+        if failure := describe_failure(file):
             source.update(failures=F("failures") + 1, error=failure)
         else:
             source.update(succeeded_at=now, failures=0, error="")
+    ListedBefore.objects.filter(file=file).delete()
     staging.drop(file.stage)
 
 
-def _describe_failure(file: CatalogueFile) -> str:
+def describe_failure(file: CatalogueFile) -> str:
     """Returns why a finished file makes a failed check, or "" if it does not."""
     if file.error:
         return file.error
     if file.rejected == file.rows:
         return labels.LIST_UNREADABLE.format(reason=Problems(file.problems).as_list()[0]["reason"])
-    return labels.LIST_SHRUNKEN if file.coverage == Coverage.UNSURE else ""
+    return labels.LIST_SHRUNKEN if file.coverage == Coverage.UNSURE and not file.is_sent else ""

@@ -16,7 +16,7 @@ from pricing.catalogues import files
 from pricing.catalogues.rows import staging
 from pricing.file_coverage import Coverage
 from pricing.listings import scheduled_jobs as listings_jobs
-from pricing.models import CatalogueFile, CataloguePiece
+from pricing.models import CatalogueFile, CataloguePiece, PriceSource
 
 Status = CatalogueFile.Status
 PIECES_PER_CHUNK = 100
@@ -42,6 +42,7 @@ def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
     old = CataloguePiece.objects.filter(file__status__in=CatalogueFile.FINISHED, file__received_at__lt=before)
     # A corrected answer reads these again, often months later. There are few, since a person uploads each.
     uploaded = CatalogueFile.objects.filter(status=Status.DONE, preview__isnull=False, is_copy=False)
+    uploaded = uploaded.exclude(settings__has_key="source")
     old = old.exclude(Exists(uploaded.filter(merchant=OuterRef("file__merchant"), sha256=OuterRef("file__sha256"))))
     return old.exclude(file__in=_last_lists()).order_by("file", "number")
 
@@ -57,4 +58,6 @@ def _old_files(now: datetime) -> QuerySet[CatalogueFile]:
     incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
     preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source") | files.IS_DRAFT
     unused = preview & Q(received_at__lt=read_downtimes().before(now, settings.CATALOGUE_RETENTION))
+    links = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None, file__link_id__isnull=False)
+    unused &= ~Q(pk__in=links.values("file"))  # their new lists wait for an answer
     return CatalogueFile.objects.filter(expired | incomplete | unused).order_by("received_at")

@@ -12,7 +12,6 @@ from typing import Any
 
 import structlog
 from django.conf import settings
-from django.db import transaction
 from django.db.models import Exists, Max, OuterRef, Q, QuerySet, Subquery
 from django.db.models.functions import Coalesce, Greatest
 from django.utils import timezone
@@ -20,10 +19,10 @@ from django.utils import timezone
 from jobs.downtime.running_time import read_downtimes
 from jobs.scheduler.job import Run
 from pricing import callbacks
+from pricing.catalogues.rows.row_source import is_list_from_link
 from pricing.following.sources.checks import sends_price_lists
 from pricing.following.sources.retries import has_failed_too_long
-from pricing.listings import ending, state
-from pricing.listings.settling import lock_wines
+from pricing.listings import ending
 from pricing.models import (
     AnyOffer,
     CatalogueFile,
@@ -33,7 +32,6 @@ from pricing.models import (
     ShopRhythm,
     SigningSecret,
 )
-from pricing.offers.services import lapse_offers
 from pricing.sale_states import EndReason, SaleState
 
 log = structlog.get_logger(__name__)
@@ -55,18 +53,6 @@ def end_unconfirmed_offers(run: Run) -> None:
         elif merchant.silence_warned_at <= half_limit_ago:
             ended += _lapse(run, merchant, seen_before=merchant.silence_warned_at, reason=EndReason.MERCHANT_SILENT)
             run.progress(ended)
-
-
-def end_all_offers(*, merchant: Merchant, now: datetime) -> int:
-    """Lets all offers of a merchant lapse, until it sends their prices again. Returns their number."""
-    reason = EndReason.ENDED_BY_OPERATOR
-    with transaction.atomic():
-        listings = list(state.locking_rows().filter(merchant=merchant, state=SaleState.ON_SALE))
-        on_sale = AnyOffer.objects.filter(merchant=merchant, state=SaleState.ON_SALE)
-        wine_ids = set(on_sale.values_list("wine_id", flat=True))
-        lock_wines([*wine_ids, *(listing.wine_id for listing in listings)])  # all at once, in their order
-        of_listings = ending.end(merchant, listings, reason, at=None, now=now)
-        return of_listings + lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, reason=reason, now=now)
 
 
 def senders_with_offers() -> QuerySet[Any]:
@@ -98,7 +84,7 @@ def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, EndReason]]:
     recent = ShopRhythm.objects.filter(merchant=OuterRef("merchant"), last_at__gt=now - settings.SOURCE_GRACE_PERIOD)
     sends_changes = recent.exclude(system=SigningSecret.Kind.WOOCOMMERCE)  # whose webhooks give no price
     for source in unread.exclude(Exists(sends_changes)).select_related("merchant").defer("cached_pages"):
-        if source.merchant is None:
+        if source.merchant is None or (source.is_link and not is_list_from_link(source)):
             continue
         if source.paused_at:
             if not sends_price_lists(source):

@@ -17,4 +17,25 @@ class Migration(migrations.Migration):
         migrations.AddField("pricesource", "link_choices", models.JSONField(editable=False, null=True)),
         migrations.AddField("pricesource", "digest", models.TextField(blank=True, db_default="", editable=False)),
         migrations.AddField("pricesource", "entered_name", models.TextField(blank=True, db_default="", editable=False)),
+        migrations.CreateModel(
+            name="ListedBefore",
+            fields=[
+                (
+                    "pk",
+                    models.CompositePrimaryKey(
+                        "file_id", "wine_id", "source_id", blank=True, editable=False, primary_key=True, serialize=False
+                    ),
+                ),
+                (
+                    "file",
+                    models.ForeignKey(
+                        "pricing.cataloguefile", models.CASCADE, related_name="+", db_index=False, db_constraint=False
+                    ),
+                ),
+                ("wine_id", models.TextField()),
+                ("source_id", models.TextField()),
+                ("on_sale", models.JSONField(null=True)),
+            ],
+            options={"default_permissions": ()},
+        ),
     ]

@@ -174,8 +174,14 @@ class PriceSource(models.Model):
         return source
 
     @property
+    def is_link(self) -> bool:
+        """Returns whether it leads to a file with the merchant's list."""
+        return self.kind == PriceSource.Kind.FEED
+
+    @property
     def name(self) -> str:
-        return self.merchant.name if self.merchant else self.address
+        is_named = self.merchant is not None and self.merchant.name != self.merchant.pk
+        return self.merchant.name if self.merchant and is_named else self.address
 
 
 class PastedPageManager(models.Manager["PastedPage"]):

@@ -21,8 +21,8 @@ from jobs.testing import run_pending
 from pricing.catalogues import files
 from pricing.feeds.credentials import create_key
 from pricing.following.sources import services as sources
+from pricing.merchants import previews
 from pricing.models import CatalogueFile
-from pricing.uploads import previews
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv
 from tests.helpers.catalogues.uploading import offers, press, reload, sign_in, upload
@@ -175,7 +175,7 @@ def test_a_preview_that_failed_is_explained_and_can_be_tried_again(operator):
     with mock.patch.object(previews, "BYTES_IN_REQUEST", 0):
         page = upload(operator, LIST)
     assert waits(page)
-    dead_letter = fail("tasks-default", "pricing.uploads.previews._read")
+    dead_letter = fail("tasks-default", "pricing.previews.drafts._read")
     assert explains(reload(page), dead_letter)
     assert "Publish prices" in press(reload(page), "Try again").text
 

@@ -22,7 +22,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 DAY = timedelta(days=1)
 
 
-def follow(*, days_old, is_link=True, product_url="https://essai.example/p"):
+def follow(*, days_old, product_url="https://essai.example/p"):
     """Imports a file of that age from a source that we have just checked, and returns it."""
     now = timezone.now()
     merchant = Merchant.objects.create(id="mch_1", name="Cave Essai", default_size_ml=750)
@@ -32,8 +32,7 @@ def follow(*, days_old, is_link=True, product_url="https://essai.example/p"):
     source = PriceSource.objects.create(
         address="list", kind="feed", merchant=merchant, followed_at=file.as_of, succeeded_at=now, checked_at=now
     )
-    link_id = source.pk if is_link else None
-    CatalogueFile.objects.update(settings=replace(file.settings, source=source.pk), link_id=link_id)
+    CatalogueFile.objects.update(settings=replace(file.settings, source=source.pk), link_id=source.pk)
     run_pending()
     return file
 
@@ -46,7 +45,6 @@ def test_we_last_heard_from_it_when_its_file_changed():
 
 def test_that_holds_when_the_report_of_its_file_has_expired():
     file = follow(days_old=40)
-    PriceSource.objects.update(digest="abc")
     CatalogueFile.objects.all().delete()
     assert list_all_stockists()[0].heard_at == file.as_of
 
@@ -67,10 +65,9 @@ def test_a_failing_link_is_unreadable_since_its_last_check():
     assert f"We last read it on {format_date(yesterday)}" in describe_trouble(stockist)
 
 
-@pytest.mark.parametrize(("is_link", "interval"), [(True, CheckInterval.CONTINUOUS), (False, CheckInterval.DAILY)])
-def test_it_has_the_promise_of_an_uploaded_list(is_link, interval):
-    follow(days_old=40, is_link=is_link)
-    assert interval_of_wine(AnyOffer.objects.get().wine_id) is interval
+def test_we_promise_to_check_it_daily():
+    follow(days_old=40)
+    assert interval_of_wine(AnyOffer.objects.get().wine_id) is CheckInterval.DAILY
 
 
 def test_its_unread_products_stay_with_their_date():

@@ -9,7 +9,7 @@ from django.urls import path
 
 from jobs.lib.database import fetch_value
 from jobs.testing import run_job, run_pending
-from pricing.uploads import previews
+from pricing.previews import drafts
 from tests.helpers import cast, rights
 from tests.helpers.processes.running import database_url
 from winecellar.deployment.database_roles import Role, role_name
@@ -78,7 +78,7 @@ def test_a_scheduled_job_has_the_workers_role(users):
 
 
 def test_a_task_has_the_workers_role_even_if_a_test_calls_it(users):
-    previews.read_draft.call(0)
+    drafts.read_draft.call(0)
     assert users == {WORKER}
 
 

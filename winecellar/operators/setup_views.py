@@ -24,7 +24,15 @@ from winecellar.operators.access import superuser_required
 from winecellar.operators.forms import OperatorForm
 from winecellar.operators.trial_email import send_test_email
 
-FIRST_SHOP = ShopFlow("operators/_setup_frame.html", add="setup-shop", shop="setup-preview", followed="setup-email")
+FIRST_SHOP = ShopFlow(
+    "operators/_setup_frame.html",
+    add="setup-shop",
+    shop="setup-preview",
+    preview="setup-list",
+    followed="setup-email",
+    discarded="setup-shop",
+    uploaded="setup-email",
+)
 UNFINISHED = "setup_is_unfinished"  # in the session, so that other pages can lead back
 
 

@@ -13,7 +13,6 @@ from typing import Any
 from django.utils.formats import date_format
 
 from pricing.catalogues.answers import labels
-from pricing.catalogues.answers.column_choices import SheetChoice
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.catalogues.rows.row_source import imported_files
@@ -97,12 +96,6 @@ def find_read_alike(merchant_id: str, settings: ImportSettings, sheets: Sheets |
 
 def _unit_answers(file: CatalogueFile) -> set[str]:
     return {sheet["unit_answer"] for sheet in file.sheets or () if sheet.get("unit_answer")}
-
-
-def describe_choice(name: str, choice: SheetChoice | None) -> dict[str, Any]:
-    """Returns what this module needs to know of a sheet that would be read with a person's choice."""
-    columns = [{"name": column.name, "used_as": column.kind} for column in choice.columns] if choice else []
-    return {"name": name, "skipped": choice is None, "columns": columns, "unit_answer": choice.answer if choice else ""}
 
 
 def take_answers(sheet: dict[str, Any], corrected: Mapping[str, Any]) -> None:

@@ -1,34 +1,25 @@
-"""Tries out or saves what a person chose for the columns of a merchant's file. Saving imports its list again."""
+"""Puts what a person chose for a file's columns into the merchant's settings, and imports its list again."""
 
 from __future__ import annotations
 
-import hashlib
-import json
-import time
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
-from copy import deepcopy
 from datetime import datetime
 from typing import Any, NamedTuple
 
 from django.conf import settings
-from django.db import transaction
 from django.db.models import Q
 
-from pricing import labels
 from pricing.catalogues import files
 from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.catalogues.readers.columns.saved_choices import SheetChoices, find_sheet_choices, read_own_choices
 from pricing.catalogues.readers.options import ColumnKind, SheetAnswers
-from pricing.catalogues.rows import row_source
 from pricing.file_coverage import Coverage
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.times import INSTANT
 
 Status = CatalogueFile.Status
-MAX_TRIAL_SECONDS = 10  # a person waits for the page
 CHOICE_FIELDS = ("chosen_columns", "sheet_answers", "columns")  # of CatalogueSettings
 NO_CHOICES = SheetChoices({}, (), "")
 
@@ -49,85 +40,12 @@ class SheetChoice(NamedTuple):
 Choices = Mapping[str, SheetChoice | None]  # by the sheet's name. None leaves a sheet out
 
 
-class ChoicesChangedError(Exception):
-    """Other choices were saved after the person opened the page."""
-
-
-def hash_choices(stored: CatalogueSettings) -> str:
-    """Returns a value that changes with the merchant's saved choices."""
-    choices = [getattr(stored, name) for name in CHOICE_FIELDS]
-    return hashlib.sha256(json.dumps(choices, sort_keys=True).encode()).hexdigest()
-
-
-def load_sheets(file: CatalogueFile, stored: CatalogueSettings) -> list[dict[str, Any]]:
-    """Returns the file's sheets with the saved choices, also if no worker has read it with them yet."""
-    is_current = all(
-        getattr(file.read_with, name) == getattr(stored, name) for name in ("chosen_columns", "sheet_answers")
-    )
-    # A followed shop's file gets new settings without being read again.
-    if not is_current or (stored.chosen_columns and not file.is_sent):
-        with suppress(row_source.FileRefusedError):  # the page says why it has no offers
-            return try_out(file, {}) or file.sheets or []
-    return file.sheets or []
-
-
 def find_current(file: CatalogueFile) -> CatalogueFile:
     """Returns the file that an answer about this one has to correct: the merchant's newest list, or a later copy."""
     if not file.is_sent:
         return file
     later = files.select_sent().filter(merchant=file.merchant_id, pk__gt=file.pk).exclude(coverage=Coverage.LATE)
     return later.filter(~Q(status=Status.REFUSED) | Q(sha256=file.sha256)).order_by("-pk").first() or file
-
-
-def try_out(file: CatalogueFile, choices: Choices) -> list[dict[str, Any]]:
-    """Returns how the file's sheets would be read with the choices. Saves nothing. Raises FileRefusedError."""
-    current = find_current(file)
-    trial = deepcopy(current if current.sha256 == file.sha256 else file)  # the later copy has the bytes
-    if not trial.pieces.exists():
-        raise row_source.FileRefusedError(labels.TRIAL_FILE_GONE)
-
-    stored = row_source.load_settings(file.merchant)
-    update_settings(stored, choices, file.sheets or ())
-    if file.is_sent:
-        trial.settings = row_source.snapshot_settings(stored, charset=file.charset)
-    else:
-        _copy_choices(stored, trial)
-
-    deadline = time.monotonic() + MAX_TRIAL_SECONDS
-
-    def check_time() -> None:
-        if time.monotonic() > deadline:
-            raise row_source.FileRefusedError(labels.TRIAL_TOO_LONG)
-
-    reader = row_source.CatalogueReader(trial)
-    for _ in reader.batches(settings.CATALOGUE_WINDOW, keep_alive=check_time):
-        check_time()
-    reader.finish()
-    return reader.sheets()
-
-
-def choose(
-    file: CatalogueFile, choices: Choices, *, now: datetime, seen_hash: str = "", since: datetime | None = None
-) -> CatalogueFile | None:
-    """Remembers the choices for the merchant's next files. Returns the import that applies them to its newest list.
-
-    There is none if that list's content was deleted. A followed shop's file is read again by its next check.
-    `since` is the time of the first list that they hold for; without it, they hold for all that were read alike.
-    Raises ChoicesChangedError instead of replacing other choices than those of `seen_hash`.
-    """
-    with transaction.atomic():
-        stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant_id=file.merchant_id)
-        saved_hash = hash_choices(stored)
-        update_settings(stored, choices, file.sheets or ())
-        if seen_hash and saved_hash not in (seen_hash, hash_choices(stored)):  # equal choices replace nothing
-            raise ChoicesChangedError
-        stored.answers_since = since
-        stored.save(update_fields=[*CHOICE_FIELDS, "answers_since"])
-        if not file.is_sent:
-            _copy_choices(stored, file)
-            CatalogueFile.objects.filter(pk=file.pk, queued=False).update(settings=file.settings)  # a preview
-            return None
-        return read_again(file, now=now)
 
 
 def read_again(file: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
@@ -178,14 +96,6 @@ def update_settings(stored: CatalogueSettings, choices: Choices, sheets: Sequenc
 
     stored.chosen_columns, stored.sheet_answers = new_chosen, new_answers
     stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
-
-
-def _copy_choices(stored: CatalogueSettings, file: CatalogueFile) -> None:
-    """Gives a followed shop's file the merchant's choices, in memory. It keeps its other settings."""
-    assert file.settings is not None
-    file.settings.chosen_columns = stored.chosen_columns
-    file.settings.sheet_answers = stored.sheet_answers
-    file.settings.file["columns"] = stored.columns
 
 
 def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[str, str]:

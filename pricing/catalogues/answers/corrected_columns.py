@@ -26,11 +26,10 @@ from pricing.listings.identifying.known_wines import KnownWines
 from pricing.listings.identifying.wines import describe
 from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, LikelyDuplicate, Listing, Wine
 from pricing.names.listed import MatchedBy
-from pricing.sale_states import EndReason, SaleState
+from pricing.sale_states import ENDS_OF_LISTS, EndReason, SaleState
 from pricing.times import ALWAYS
 
 WINES_AT_ONCE = 1_000
-ENDS_OF_LISTS = (EndReason.ENDED_BY_OPERATOR, EndReason.MERCHANT_SILENT, EndReason.NOT_CONFIRMED)
 
 
 def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:

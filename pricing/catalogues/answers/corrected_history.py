@@ -324,8 +324,8 @@ def _report_changes(correction: _Correction, reader: kept_lists.KeptListReader) 
         if previous and not before and previous not in correction.misread:
             before = reader.read(previous, previous.read_with, until=previous.after_last_row)
         if previous is None:
-            changes.compare(file, {}, last.on_sale)
+            changes.compare(file.changes, (), last.on_sale)
         elif before and before.file.coverage == last.file.coverage == Coverage.WHOLE:
-            changes.compare(file, before.on_sale, last.on_sale)
+            changes.compare(file.changes, before.on_sale, last.on_sale)
     with leases.fenced(file):
         file.save(update_fields=["changes"])

@@ -56,7 +56,7 @@ class KeptList:
     until: datetime
     rows: dict[WineTerms, CorrectedRow] = field(default_factory=dict)
     unplaced: set[tuple[str, str, Decimal | None]] = field(default_factory=set)
-    on_sale: dict[int, changes.OnSale] = field(default_factory=dict)  # by listing
+    on_sale: list[changes.OnSale] = field(default_factory=list)
 
     def has_time(self, at: datetime) -> bool:
         return self.file.as_of <= at <= self.until
@@ -168,7 +168,7 @@ class KeptListReader:
         if other is None or other.price is None or (price and read.currency == other.currency and price < other.price):
             kept.rows[key] = CorrectedRow(placed.pk, price, read.currency, tax)
         if price:
-            kept.on_sale[placed.pk] = changes.OnSale(name, placed.wine_id, price, read.currency)
+            kept.on_sale.append(changes.OnSale(name, placed.wine_id, terms.key, price, read.currency))
 
     def _place(self, source_id: str, description: _Description) -> _Placed | None:
         """Returns the row's listing. An ID that we make from a row's cells may change with the answers."""

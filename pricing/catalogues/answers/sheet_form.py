@@ -1,4 +1,4 @@
-"""Lets a person choose the columns of a merchant's sheet, and say what its price is for: in the admin or under Shops.
+"""Lets a person choose the columns of a merchant's sheet, and say what its price is for.
 
 A small workbook is on one page. Of a large one, a page has one sheet, or a part of its columns.
 """
@@ -151,10 +151,6 @@ class SheetForm(ColumnChoiceForm):
     def _read_stock_answers(self) -> dict[str, str]:
         sent = self.cleaned_data if self.is_bound else {}
         return {word["key"]: sent[name] for name, word in self._stock_words.items() if sent.get(name)}
-
-    def lacks_answer(self) -> bool:
-        """Returns whether the form has a price that needs an answer, and does not say what that is for."""
-        return not self.answer and any(column.kind in self.open_kinds for column in self._list_columns() or ())
 
     def _list_columns(self) -> list[Column] | None:
         """Returns what the person has sent, or else what the form proposes."""

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from psycopg import sql
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import fetch_tuples, fetch_value
 from pricing.catalogues.rows.staging import DETAILS_IN_FILES
 from pricing.constants import PRICE_CURRENCY
 from pricing.listings.state import BEFORE_PACK, RowDigests
@@ -136,13 +136,10 @@ WHERE state <> 'same'
        SELECT FROM confirmed c WHERE c.wine_id = compared.wine_id AND c.terms = compared.terms))
 ORDER BY n
 """  # noqa: S608  (constants)
-PREVIEW = f"""
-SELECT count(*) FILTER (WHERE l.file_said IS DISTINCT FROM s.details AND NOT coalesce(l.in_file, false)),
-       count(*) FILTER (WHERE l.file_said IS DISTINCT FROM s.details AND l.in_file),
-       count(*) FILTER (WHERE l.file_said = s.details AND l.file_asked IS DISTINCT FROM s.price_digest),
-       count(*) FILTER (WHERE l.file_said = s.details AND l.file_asked = s.price_digest)
-FROM (SELECT s.source_id, {ROW_DIGESTS} FROM {{table}} s WHERE s.n > 0) s
-LEFT JOIN pricing_listing l ON l.merchant_id = %(merchant)s AND l.source_id = s.source_id
+COUNT_SAME = f"""
+SELECT count(*) FROM (SELECT s.source_id, {ROW_DIGESTS} FROM {{table}} s WHERE s.n > 0) s
+JOIN pricing_listing l ON l.merchant_id = %(merchant)s AND l.source_id = s.source_id
+WHERE l.file_said = s.details AND l.file_asked = s.price_digest
 """  # noqa: S608
 
 
@@ -171,9 +168,7 @@ def compare(
     ]
 
 
-def preview(table: str, *, merchant_id: str, reading: int) -> dict[str, int]:
-    """Counts the rows that are new, have other details, have another price, and are unchanged. Confirms nothing."""
-    statement = sql.SQL(PREVIEW).format(table=sql.Identifier(table))  # type: ignore[arg-type]
-    [counts] = fetch_tuples(statement, {"merchant": merchant_id, "reading": reading})
-    # These keys are the JSON output of `import_catalogue --dry-run`.
-    return dict(zip(("new", "described_anew", "asked_anew", "same"), counts, strict=True))
+def count_same(table: str, *, merchant_id: str, reading: int) -> int:
+    """Counts the rows that the merchant's list has in just this way. Confirms nothing."""
+    statement = sql.SQL(COUNT_SAME).format(table=sql.Identifier(table))  # type: ignore[arg-type]
+    return int(fetch_value(statement, {"merchant": merchant_id, "reading": reading}))

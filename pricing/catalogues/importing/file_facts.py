@@ -48,7 +48,7 @@ def _outline(file: CatalogueFile) -> ListOutline:
 
 def _count_repeated_rows(file: CatalogueFile) -> int:
     assert file.reading is not None
-    return diff.preview(file.stage, merchant_id=file.merchant_id, reading=file.reading)["same"]
+    return diff.count_same(file.stage, merchant_id=file.merchant_id, reading=file.reading)
 
 
 def _find_kept_percent(file: CatalogueFile) -> float:

@@ -129,7 +129,7 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     """Copies all rows into the staging table. Nothing is recorded until the whole file has been read."""
     merchant_settings = CatalogueSettings.objects.select_related("merchant").get(merchant=file.merchant_id)
     if file.settings is None:
-        file.settings = row_source.snapshot_settings(merchant_settings, charset=file.charset)
+        file.settings = row_source.choose_settings(file, merchant_settings)
     is_late = merchant_settings.as_of is not None and file.as_of < merchant_settings.as_of
     if is_late:
         _refuse_repeated(file)
@@ -159,7 +159,6 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     if file.cursor == 0:  # afterwards, the listings have some of the file's own rows
         facts = file_facts.find_facts(file, reader, usual_rows=last_rows, is_late=is_late)
         file.coverage = decide_coverage(facts, file.read_with)
-        changes.continue_report(file, reader.last_file)
     if _has_lost_its_prices(file, reader, usual_rows=last_rows or 0):
         _save_unread(file, reader)
         raise row_source.FileRefusedError(labels.LIST_WITHOUT_PRICES)
@@ -337,7 +336,6 @@ def _end_unreadable(file: CatalogueFile, now: datetime) -> None:
             listings = [each for each in ending.lock(file.merchant, chunk) if each.price or not each.in_file]
             ending.end(file.merchant, listings, EndReason.ROW_UNREADABLE, **missing_rows.with_file(file, now))
             changes.note(file, chunk, on_sale_before)
-            file.save(update_fields=["changes"])
 
 
 def _end_misread(file: CatalogueFile, now: datetime) -> None:
@@ -357,7 +355,7 @@ def _end_in_chunks(file: CatalogueFile, source_ids: Sequence[str], reason: EndRe
         with leases.fenced(file):
             chunk = source_ids[start : start + settings.CATALOGUE_CHUNK]
             missing_rows.remove(file, ending.lock(file.merchant, chunk), dict.fromkeys(chunk, reason), now=now)
-            file.save(update_fields=["withdrawn", "lapsed", "changes"])
+            file.save(update_fields=["withdrawn", "lapsed"])
 
 
 def _find_absent(file: CatalogueFile) -> None:
@@ -389,7 +387,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
             remarks = [RejectedRow(0, "", "", source_id) for source_id in source_ids]
             report.save_remarks(file, Kind.ABSENT, remarks, already=file.absent_done)
         file.absent_done += len(source_ids)
-        file.save(update_fields=["absent_done", "withdrawn", "lapsed", "changes"])
+        file.save(update_fields=["absent_done", "withdrawn", "lapsed"])
 
 
 def _index_unread(file: CatalogueFile, now: datetime) -> int:
@@ -402,6 +400,7 @@ def _index_unread(file: CatalogueFile, now: datetime) -> int:
 def _finish(file: CatalogueFile, now: datetime) -> None:
     read_with, is_whole = file.read_with, file.coverage == Coverage.WHOLE
     misread = corrected_columns.find_misread_files(file) if read_with.is_correction else []
+    changes.summarize(file, keep_alive=leases.KeepAlive(file))
     if read_with.is_correction:
         corrected_columns.return_to_known_wines(file, now=now)
     if misread:
@@ -414,8 +413,10 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
     with leases.fenced(file):
         if misread:
             corrected_history.note_corrected(file, misread)
-        if file.is_copy:
-            files.date_as_original(file)
+        files.date_by_content(file)
+        file.save(update_fields=["changes"])
+        if not file.is_copy and file.coverage != Coverage.LATE:
+            CatalogueSettings.objects.filter(merchant=file.merchant_id).exclude(offline="").update(offline="")
         if read_with.corrects_since and file.coverage != Coverage.LATE:
             answered = CatalogueSettings.objects.filter(merchant=file.merchant_id)
             answered.filter(answers_since=read_with.corrects_since).update(answers_since=None)

@@ -16,7 +16,7 @@ from pricing import labels
 from pricing.catalogues.answers.corrected_columns import find_end_of_list
 from pricing.catalogues.importing.diff import ChangedRow
 from pricing.catalogues.readers.options import Format
-from pricing.catalogues.readers.rows import AS_ENTERED, UNCOUNTED, RawRow, RejectedRow, name_row
+from pricing.catalogues.readers.rows import AS_ENTERED, UNCOUNTED, RawRow, RejectedRow, name_row, read_row_name
 from pricing.catalogues.reports import changes, report
 from pricing.catalogues.rows import staging
 from pricing.catalogues.rows.problems import Problems, rejection_problem, unmatched_problem, unmatched_reason
@@ -27,11 +27,11 @@ from pricing.file_coverage import Coverage
 from pricing.import_settings import Origin
 from pricing.listings import recording
 from pricing.listings.identifying.original_cases import is_case_by_title
-from pricing.listings.identifying.same_rows import RowName, is_derived
+from pricing.listings.identifying.same_rows import is_derived
 from pricing.listings.results import KeptReason, ListingResult
 from pricing.listings.state import DETAIL_COLUMNS, RowDigests, has_price, listing_details
 from pricing.models import CatalogueFile, CatalogueRemark, Listing, ShopRhythm, SigningSecret
-from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
+from pricing.names.listed import ListedPrice, ListingDetails, read_listing
 from pricing.names.products import is_wine
 from pricing.offers.store import has_vat
 from pricing.sale_states import EndReason
@@ -230,7 +230,7 @@ def _make_context(file: CatalogueFile, prices: Sequence[ListedPrice], rows: _Row
     is_sent_part = file.coverage == Coverage.PART and file.read_with.origin is Origin.SENT
     return recording.FileContext(
         digests={source_id: rows[source_id].digests for source_id in source_ids},
-        row_names={source_id: _read_row_name(rows[source_id].raw) for source_id in source_ids},
+        row_names={source_id: read_row_name(rows[source_id].raw) for source_id in source_ids},
         find_listed=partial(staging.find_listed, file.stage),
         is_whole_list=file.coverage in (Coverage.WHOLE, Coverage.UNSURE),
         is_part=is_sent_part and not file.read_with.keeps_missing_rows,
@@ -247,10 +247,6 @@ def _find_with_new_ids(file: CatalogueFile, source_ids: Sequence[str]) -> list[s
     if not file.read_with.is_read_anew:
         return []
     return staging.find_successors(file.stage, file.merchant_id, list(filter(is_derived, source_ids)))
-
-
-def _read_row_name(raw: RawRow) -> RowName:
-    return RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
 
 
 def _report_rejected(file: CatalogueFile, rejected: Sequence[RejectedRow], rows: _Rows, problems: Problems) -> None:

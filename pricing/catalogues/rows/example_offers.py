@@ -1,4 +1,4 @@
-"""Turns the example rows of a sheet into the offers that reports and “Choose columns” show."""
+"""Turns the example rows of a sheet into the offers that reports and previews show."""
 
 from __future__ import annotations
 

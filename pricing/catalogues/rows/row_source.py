@@ -7,7 +7,7 @@ numbers, whenever it is read again.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, fields, replace
 from typing import Any
@@ -102,9 +102,22 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> Import
     )
 
 
+def choose_settings(file: CatalogueFile, stored: CatalogueSettings) -> ImportSettings:
+    """Returns the settings for a merchant's own file. One at a link is its whole list. Raises FileRefusedError."""
+    chosen = snapshot_settings(stored, charset=file.charset)
+    if file.link_id:
+        chosen.source, chosen.absent, chosen.take_broken = file.link_id, CatalogueSettings.Absent.WITHDRAW, False
+    return chosen
+
+
 def imported_files(merchant_id: str) -> QuerySet[CatalogueFile]:
     """Returns the merchant's imported files, the last one first."""
     return CatalogueFile.objects.filter(merchant=merchant_id, status=CatalogueFile.Status.DONE).order_by("-pk")
+
+
+def is_list_from_link(source: PriceSource) -> bool:
+    """Returns whether the merchant's offers depend on this link, since no other file has come after its last."""
+    return imported_files(source.merchant_id or "").values_list("link_id", flat=True).first() == source.pk
 
 
 def _has_open_end(merchant_id: str) -> bool:
@@ -126,6 +139,17 @@ def _is_from_pages(file: CatalogueFile) -> bool:
     """Returns whether we have written the file ourselves, from a followed shop's product pages."""
     source_id = file.read_with.source
     return source_id is not None and PriceSource.objects.filter(pk=source_id, kind=PriceSource.Kind.SITEMAP).exists()
+
+
+def describe_waiting(sheets: Sequence[Mapping[str, Any]]) -> str:
+    """Returns why a file is refused until a person has decided how its sheets are read, or ""."""
+    questions = [
+        f"Sheet “{sheet['name']}”: {question}" if len(sheets) > 1 else question
+        for sheet in sheets
+        if sheet["waits"]
+        for question in sheet["questions"]
+    ]
+    return labels.COLUMNS_UNCLEAR.format(questions=" ".join(questions[:MAX_QUESTIONS])) if questions else ""
 
 
 class CatalogueReader:
@@ -197,14 +221,8 @@ class CatalogueReader:
 
     def require_answers(self) -> None:
         """Raises FileRefusedError if a person must decide how the file is read."""
-        questions = [
-            f"Sheet “{sheet.name}”: {question}" if len(self._sheets) > 1 else question
-            for sheet in self._sheets
-            if sheet.waits
-            for question in sheet.questions
-        ]
-        if questions:
-            raise FileRefusedError(labels.COLUMNS_UNCLEAR.format(questions=" ".join(questions[:MAX_QUESTIONS])))
+        if refusal := describe_waiting(self.sheets()):
+            raise FileRefusedError(refusal)
 
     def finish(self) -> RowInterpreter:
         """Decides how prices are written, now that all were read. Raises FileRefusedError."""

@@ -1,5 +1,5 @@
 """Follows shops: reads the price lists that they publish anyway, and imports them like merchants' files.
 
-views.py has the operators' pages, services.py what they do; `queue_due_sources` publishes a command for
-each check. checks.py reads a whole list, and product_checks.py only the products that webhooks have named.
+services.py adds, follows and stops a source; `queue_due_sources` publishes a command for each check. checks.py reads a
+whole list, linked_files.py takes the file at a link, and product_checks.py reads the products that webhooks have named.
 """

@@ -76,7 +76,7 @@ def check_rates(source_id: int) -> timedelta | None:
     if source is None:
         return None
     try:
-        load_rates(source, read_feed(source, is_stored=False), now=timezone.now())
+        load_rates(source, read_feed(source, source.url, is_stored=False), now=timezone.now())
     except HostBusyError as busy:
         return waiting.postpone(source, busy)
     except FetchError as error:

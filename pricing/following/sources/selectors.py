@@ -17,7 +17,7 @@ from jobs.models import Process
 from pricing import labels
 from pricing.catalogues import files
 from pricing.following.shops.alerted import alerted_listings
-from pricing.following.sources.services import check_command, is_importing
+from pricing.following.sources.services import check_command, has_lost_its_preview, is_importing
 from pricing.models import AnyOffer, CatalogueFile, HeldPrice, PriceSource, SavedDownload, SitemapPage
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
@@ -26,10 +26,12 @@ COUNT_WINES = """
 SELECT merchant_id, count(DISTINCT wine_id) FROM pricing_anyoffer offer
 WHERE merchant_id = ANY(%s) AND withdrawn_at IS NULL GROUP BY merchant_id
 """
+Counts = dict[str | None, int]  # by merchant
 
 
 class ShopState(StrEnum):
     READING = "reading"  # for the preview
+    ASKING = "asking"  # which file on its page is the list
     PREVIEW = "preview"
     UNREADABLE = "unreadable"  # there is no preview
     FOLLOWED = "followed"
@@ -68,7 +70,9 @@ class ShopStatus:
             return ShopState.FAILING if source.error else ShopState.FOLLOWED
         if source.resumes_at:
             return ShopState.READING
-        if source.error:
+        if source.link_choices:
+            return ShopState.ASKING
+        if source.error or has_lost_its_preview(source):
             return ShopState.UNREADABLE
         return ShopState.PREVIEW if source.kind else ShopState.READING
 
@@ -105,16 +109,18 @@ def shops() -> QuerySet[PriceSource]:
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
     """Counts the wines and the held prices of rows of `for_status`: 2 queries, and more for unfinished work."""
     wines, held = count_offers([source.merchant_id for source in sources if source.merchant_id])
-    return [
-        ShopStatus(
-            source=source,
-            wines=wines.get(source.merchant_id, 0),
-            held_prices=held.get(source.merchant_id, 0),
-            has_alert=getattr(source, "has_alert", False),
-            failure=_find_failure(source),
-        )
-        for source in sources
-    ]
+    return [describe_source(source, wines, held) for source in sources]
+
+
+def describe_source(source: PriceSource, wines: Counts, held: Counts) -> ShopStatus:
+    """Takes a row of `for_status`, and the results of `count_offers`."""
+    return ShopStatus(
+        source=source,
+        wines=wines.get(source.merchant_id, 0),
+        held_prices=held.get(source.merchant_id, 0),
+        has_alert=getattr(source, "has_alert", False),
+        failure=_find_failure(source),
+    )
 
 
 def _find_failure(source: PriceSource) -> FailedWork | None:
@@ -128,7 +134,7 @@ def _find_failure(source: PriceSource) -> FailedWork | None:
     return find_failure(Work.of_command(check_command(source)), waiting=unchanged)
 
 
-def count_offers(merchant_ids: list[str]) -> tuple[dict[str | None, int], dict[str | None, int]]:
+def count_offers(merchant_ids: list[str]) -> tuple[Counts, Counts]:
     """Returns the wines in stock and the held prices, by merchant."""
     held_prices = HeldPrice.objects.filter(merchant__in=merchant_ids).values_list("merchant").annotate(Count("pk"))
     return dict(fetch_tuples(COUNT_WINES, [merchant_ids])), dict(held_prices)
@@ -148,11 +154,6 @@ def count_pages_read(source: PriceSource) -> int:
     return documents.count() + product_pages.count()
 
 
-def last_file(source: PriceSource) -> CatalogueFile | None:
-    """Returns the last list, also one that was refused before there was a preview."""
-    return source.file or CatalogueFile.objects.filter(settings__source=source.pk).first()
-
-
 def are_wines_coming(source: PriceSource, now: datetime) -> bool:
     """Returns whether the source's last list is being imported, or search does not have all its wines yet."""
     if source.file is None or not source.followed_at:
@@ -161,25 +162,6 @@ def are_wines_coming(source: PriceSource, now: datetime) -> bool:
         return is_importing(source, now) and not files.find_import_failure(source.file)
     unindexed = AnyOffer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
     return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()
-
-
-def find_currency(source: PriceSource) -> str:
-    """Returns the currency that a shop gets if the operator enters none, or "" if we know none."""
-    if source.merchant is None:
-        return ""
-    listed = next(iter(source.preview["currencies"]), "") if source.preview else ""
-    return (source.stated or {}).get("currency") or source.merchant.currency or listed
-
-
-def open_questions(source: PriceSource) -> list[str]:
-    """Returns the questions about a preview's list without whose answers its import would be refused."""
-    if source.followed_at or source.file is None:
-        return []
-    questions = []
-    for sheet in source.file.sheets or ():
-        if sheet.get("waits"):
-            questions += sheet["questions"]
-    return questions
 
 
 def describe_missing_worker() -> str:

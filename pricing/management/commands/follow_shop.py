@@ -16,23 +16,26 @@ from jobs.lib.time_format import span_in_words
 from pricing.catalogues.importing import importer
 from pricing.catalogues.leases import ImportRunningError
 from pricing.catalogues.reports import report
-from pricing.constants import CURRENCIES
+from pricing.constants import CURRENCIES, TAXES
 from pricing.following import handler
-from pricing.following.sources import preview, selectors, services, waiting
+from pricing.following.sources import selectors, services, waiting
 from pricing.models import CatalogueFile, PriceSource
+from pricing.previews import drafts, publishing, questions
+from pricing.previews.labels import QUESTIONS
 
 SHOWN_WAIT = timedelta(seconds=1)
 
 
 class Command(BaseCommand):
-    help = "Follow a shop: read its product feed, its Shopify or WooCommerce products, or the pages of its sitemap."
+    help = "Add a merchant by the web address of its shop, or by a link to its price list."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("url", help="the web address of the shop or of its product feed")
+        parser.add_argument("url", help="the web address of the shop, of its price list, or of a page that links that")
         parser.add_argument("--yes", action="store_true", help="do not ask for confirmation")
         parser.add_argument("--currency", help="the shop's currency, if its list does not name it, for example EUR")
+        parser.add_argument("--tax", choices=TAXES, help="whether the prices include VAT, if the list does not say")
 
-    def handle(self, *, url: str, yes: bool, currency: str | None, **_: Any) -> None:
+    def handle(self, *, url: str, yes: bool, currency: str | None, tax: str | None, **_: Any) -> None:
         if currency and currency not in CURRENCIES:
             raise CommandError("--currency: use three capital letters, for example EUR.")
         if not yes and not sys.stdin.isatty():
@@ -47,26 +50,23 @@ class Command(BaseCommand):
         except KeyboardInterrupt:
             services.check_now(source=source)
             raise CommandError("Stopped. A worker reads the rest, and the page Shops then has the preview.") from None
+        if source.link_choices:
+            raise CommandError(f"{source.error} Choose it here: {_address_of(source)}")
         if source.error:
             services.discard(source=source)
             raise CommandError(source.error)
         self.stdout.write(f"{source.get_kind_display()}: {source.url}")
         if source.note:
             self.stdout.write(source.note)
-        if source.preview is not None:
-            if not (currency or any(source.preview["currencies"])):
-                services.discard(source=source)
-                raise CommandError("The price list doesn’t name its currency. Add it, for example --currency EUR.")
-            for count, text in preview.describe(source.preview, currency=currency or ""):
-                self.stdout.write(f"{count:>9,} {text}")
-            self._stop_at_questions(source)
+        if source.file and source.followed_at is None:
+            self._show_preview(source, source.file, {"currency": currency, "tax": tax})
         if not (yes or _confirm(source)):
             services.discard(source=source)
             self.stdout.write("Nothing was changed.")
             return
         try:
-            services.follow(source=source, now=timezone.now(), currency=currency or selectors.find_currency(source))
-        except services.SourceRefusedError as error:
+            services.follow(source=source, now=timezone.now())
+        except (services.SourceRefusedError, publishing.DraftChangedError, publishing.NewerListError) as error:
             services.discard(source=source)
             raise CommandError(str(error)) from None
         self._import(source)
@@ -85,11 +85,22 @@ class Command(BaseCommand):
             sleep(wait.total_seconds())
         source.refresh_from_db()
 
-    def _stop_at_questions(self, source: PriceSource) -> None:
-        """Keeps the preview of a list that would be refused, so that its columns can be chosen."""
-        if questions := selectors.open_questions(source):
-            address = settings.SITE_URL + reverse("admin:pricing_cataloguefile_columns", args=[source.file_id])
-            raise CommandError(f"{' '.join(questions)} Choose the columns, then follow the shop there: {address}")
+    def _show_preview(self, source: PriceSource, draft: CatalogueFile, options: dict[str, str | None]) -> None:
+        """Stops at a question that only the page can ask, and keeps the preview for that."""
+        answers = {name: value for name, value in options.items() if value}
+        found = drafts.answer_now(draft, answers) if answers else drafts.load_preview(draft)
+        assert found is not None  # the check has read it
+        for line in found.as_lines():
+            self.stdout.write(line)
+        open_questions = questions.list_open(draft, found)
+        if QUESTIONS["currency"] in open_questions:
+            services.discard(source=source)
+            raise CommandError("The price list doesn’t name its currency. Add it, for example --currency EUR.")
+        if open_questions == [QUESTIONS["tax"]] and source.is_link:
+            services.discard(source=source)
+            raise CommandError(f"{QUESTIONS['tax']} The list doesn’t say. Add --tax included or --tax excluded.")
+        if open_questions and source.is_link:
+            raise CommandError(f"{' '.join(open_questions)} Answer, and publish the list here: {_address_of(source)}")
 
     def _import(self, source: PriceSource) -> None:
         source.refresh_from_db()
@@ -113,6 +124,10 @@ class Command(BaseCommand):
             self.stdout.write(line)
         if file.status == CatalogueFile.Status.REFUSED:
             raise CommandError("The shop was added, but its price list was refused. The page Shops shows why.")
+
+
+def _address_of(source: PriceSource) -> str:
+    return f"{settings.SITE_URL}{reverse('followed-shop', args=[source.pk])}"
 
 
 def _confirm(source: PriceSource) -> bool:

@@ -10,22 +10,22 @@ from typing import Any, BinaryIO
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
-from django.template.defaultfilters import pluralize
 from django.urls import reverse
 from django.utils import timezone
 from tqdm import tqdm
 
 from pricing import labels
 from pricing.catalogues import files, leases
-from pricing.catalogues.importing import diff, importer
+from pricing.catalogues.importing import importer
 from pricing.catalogues.importing.importer import Progress
-from pricing.catalogues.importing.prefetcher import Prefetcher
 from pricing.catalogues.readers.options import Format
 from pricing.catalogues.reports import report, sheet_summaries
-from pricing.catalogues.rows import row_source, staging
+from pricing.catalogues.rows import row_source
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
+from pricing.previews import questions, reading
 from pricing.times import parse_time
 
+DRY_RUN_KEYS = ("new", "described_anew", "asked_anew", "same", "unread", "absent")
 Result = tuple[dict[str, Any], list[str], bool]  # the report as JSON and as lines, and whether the file was refused
 
 
@@ -115,36 +115,37 @@ def _import(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
     file.refresh_from_db()
     lines = [*([labels.IMPORT_RESUMED] if interrupted else []), *report.as_lines(file)]
     if any(sheet["questions"] or sheet["skipped"] for sheet in file.sheets or ()):
-        address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
-        lines.append(f"Choose columns: {settings.SITE_URL}{address}")
+        address = reverse("list-answers", args=[file.pk])
+        lines.append(f"Answer the questions: {settings.SITE_URL}{address}")
     return report.as_json(file), lines, file.status == CatalogueFile.Status.REFUSED
 
 
 def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
-    """Stages the file and counts what an import would change. Leaves nothing behind."""
-    prefetcher = Prefetcher()
-    leased = file
+    """Returns the preview that the page would show. Leaves nothing behind."""
+
+    def show_rows(rows: int) -> None:
+        file.seen = rows
+        progress(file)
+
     try:
-        leased = leases.claim(file_id=file.pk, now=now) or file  # it is new, so it is never finished
-        importer.step(leased, prefetcher, now=now, progress=progress)
-        assert leased.reading is not None  # set by the first step
-        changes = diff.preview(leased.stage, merchant_id=leased.merchant_id, reading=leased.reading)
-        absent = staging.add_absent(leased.stage, leased.merchant_id, after=0)
+        file.settings = file.settings or row_source.choose_settings(file, row_source.load_settings(file.merchant))
+        found = reading.preview(file, progress=show_rows)
+        open_questions = questions.list_open(file, found)
     except row_source.FileRefusedError as refusal:
-        as_json = {"error": str(refusal), "sheets": sheet_summaries.as_json(leased.sheets)}
-        return as_json, [str(refusal), *sheet_summaries.as_lines(leased.sheets)], True
+        found, open_questions = reading.ListPreview(error=str(refusal)), []
     finally:
-        prefetcher.close()
-        staging.drop(CatalogueFile.objects.values_list("stage", flat=True).get(pk=file.pk))
         file.delete()
-    counts = {"read": leased.seen, **changes, "unread": leased.unread, "absent": absent}
-    lines = [labels.DRY_RUN]
-    for name, count in counts.items():
-        if count or name == "read":
-            lines.append(f"{count:>9,} {labels.DRY_RUN_COUNTS[name].format(s=pluralize(count))}")
-    notes = report.notes(leased)
+
+    sheets, sheet_lines = sheet_summaries.as_json(file.sheets), sheet_summaries.as_lines(file.sheets)
+    if error := found.error or row_source.describe_waiting(file.sheets or []):
+        return {"error": error, "sheets": sheets}, [error, *sheet_lines], True
+    by_id = {name: found.counts.by_id.get(name, 0) for name in DRY_RUN_KEYS}
+    by_id["unread"] = found.rows - sum(by_id[name] for name in ("new", "described_anew", "asked_anew", "same"))
+    as_json = {"dry_run": True, "read": found.rows, **by_id, "offers": found.counts.offers}
+    asked_by_sheets = questions.list_of_published(file)
+    notes = [question for question in open_questions if question not in asked_by_sheets]
     return (
-        {"dry_run": True, **counts, "notes": notes, "sheets": sheet_summaries.as_json(leased.sheets)},
-        [*lines, *notes, *sheet_summaries.as_lines(leased.sheets)],
+        as_json | {"notes": notes, "sheets": sheets},
+        [labels.DRY_RUN, *found.as_lines(), *notes, *sheet_lines],
         False,
     )

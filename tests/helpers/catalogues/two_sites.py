@@ -18,6 +18,7 @@ from jobs.testing import run_job, run_pending
 from pricing.freshness import lapses
 from pricing.history import rebuilding
 from pricing.history.observations import load_observations
+from pricing.listings import whole_list
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, DailyPrice, HeldPrice, Merchant, Wine
 from pricing.money.conversion import stated_price
 from pricing.offers.selectors import load_offers
@@ -113,7 +114,7 @@ class Site:
                 self._create_alerts(number)
                 self._wait(self.story.days_apart)
             if self.story.is_ended:
-                lapses.end_all_offers(merchant=self.merchant, now=timezone.now())
+                whole_list.end_all_offers(merchant=self.merchant, now=timezone.now())
             if self.story.loses_lists:
                 CataloguePiece.objects.exclude(file=CatalogueFile.objects.latest("pk")).delete()
             self._settle()

@@ -20,7 +20,8 @@ from alerts.services import AlertRequest, create_alert
 from jobs.models import DeadLetter
 from jobs.testing import run_job
 from pricing.corrections import families, services
-from pricing.freshness.lapses import end_all_offers, senders_with_offers
+from pricing.freshness.lapses import senders_with_offers
+from pricing.listings.whole_list import end_all_offers
 from pricing.models import AnyOffer, Arrival, Availability, CatalogueFile, Listing, PriceHistory, Wine
 from tests.helpers import cast
 from tests.helpers.alerts.simulation import take_emails

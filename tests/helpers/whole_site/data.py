@@ -22,8 +22,8 @@ from pricing.corrections import services as corrections
 from pricing.events import PRICE_CHANGED
 from pricing.feeds import credentials
 from pricing.following.sources import services as sources
+from pricing.merchants import services as uploads
 from pricing.models import Availability, FetchHost, HeldPrice, IgnoredWebhook, LikelyDuplicate, Listing
-from pricing.uploads import services as uploads
 from tests.helpers import cast
 from tests.helpers.accounts import PASSWORD
 from tests.helpers.catalogues.importing import go_on, received

@@ -7,9 +7,9 @@ from django.urls import reverse
 
 from jobs.testing import run_job
 from pricing import labels
-from pricing.catalogues.answers.open_questions import find_open_questions
 from pricing.catalogues.readers.building import builder
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
+from pricing.previews.open_questions import find_open_questions
 from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import at, csv, go_on, taken
 from tests.helpers.catalogues.reading import workbook

@@ -7,7 +7,6 @@ from django.urls import reverse
 
 from alerts import services
 from alerts.models import Alert
-from pricing.catalogues.answers.open_questions import find_open_questions, find_remedy
 from pricing.catalogues.reports import report
 from pricing.models import (
     IN_CATALOGUE,
@@ -19,6 +18,7 @@ from pricing.models import (
     PriceHistory,
     Wine,
 )
+from pricing.previews.open_questions import find_open_questions, find_remedy
 from tests.helpers import cast
 from tests.helpers.catalogues.columns import BRANDS, RIGHTS, imported_by_older_release, open_choice
 from tests.helpers.catalogues.importing import at, counts, csv, go_on, shelf, taken

@@ -15,13 +15,13 @@ from django.utils import timezone
 
 from jobs.lib.database import execute
 from jobs.testing import run_job, run_pending
-from pricing.catalogues.answers.open_questions import find_open_questions, find_remedy
 from pricing.catalogues.importing import importer
 from pricing.catalogues.reports import report
 from pricing.catalogues.rows import row_source
 from pricing.file_coverage import SAMPLE_SIZE, ListOutline, is_new_size
 from pricing.models import AnyOffer, CatalogueSettings, Listing, PriceSource, Wine
 from pricing.offers.services import record_observations
+from pricing.previews.open_questions import find_open_questions, find_remedy
 from pricing.price_rules import PriceObservation
 from tests.helpers import cast
 from tests.helpers.cast import NOW

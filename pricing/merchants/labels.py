@@ -1,0 +1,52 @@
+"""Has the texts of the pages for adding and managing a merchant."""
+
+ADDRESS_HELP = "A shop, a link to a spreadsheet, or a page that links one. Google Sheets, Drive and Dropbox work too."
+FILE_HELP = "A workbook (.xlsx, .xls or .ods) or a CSV file, as the merchant has sent it."
+NAME_HELP = "People see this name beside its prices."
+OPTIONAL_NAME_HELP = "Optional. Choose a merchant that you already have, or enter a new name."
+ADDRESS_OR_FILE = "Enter a web address, or choose a file."
+NOT_BOTH = "Enter a web address or choose a file, but not both."
+EMPTY_FILE = "This file is empty. Choose another one."
+ENTER_NAME = "Enter the merchant’s name."
+IS_FOLLOWED = "You follow {shop}, so its prices come from its site. Remove that shop first, or enter another name."
+NAME_TAKEN = "You already have a merchant called {shop}."
+DID_YOU_MEAN = "Did you mean {shop}?"
+SAME_MERCHANT = "Yes, this is a list of {shop}"
+OTHER_MERCHANT = "No, {shop} is another merchant"
+RATES_HELP = "To show these prices in your currency, we download the European Central Bank’s rates once a day."
+MAY_NOT_ADD_MERCHANT = "There is no merchant with this name, and you may not add one."
+
+TAX_ANSWERS = {"included": "Yes, they include it", "excluded": "No, it is added"}
+DECIMAL_SIGN_HELP = "The file has {cells}."
+WHOLE_HELP = "Offers that a whole list has ended return only with a file that has them."
+ONLY_WINES = "This merchant’s lists have only wines"
+ANSWERS_MISSING = "Nothing was published. Please answer the questions below."
+NO_SHEET = "Nothing was published. Choose at least one sheet to import."
+
+CHECK_OFFERS = "Nothing has changed yet. Check the preview with your answers, and then publish."
+READ_AGAIN = "The merchant’s settings or prices have changed meanwhile. Check this new preview, and then publish."
+PAGE_OUTDATED = "Nothing was published, since the preview has changed meanwhile. Check it again, and then publish."
+REPLACES_ANSWERS = (
+    "Answers or settings were changed after you opened that page. This preview uses your answers instead. "
+    "Check them before you publish."
+)
+PUBLISHING = "We are publishing “{name}”."
+UNCHANGED = "This list is already published with these answers."
+DISCARDED = "The preview was discarded. Nothing has changed."
+PREVIEW_GONE = "That preview was discarded, or replaced by another list."
+CONTENT_GONE = "We no longer have the last file of {shop}. Please upload it again."
+IS_PART_SAVED = "The offers that the file lacks are on sale again."
+IS_WHOLE_SAVED = "The offers that the file lacks stay unconfirmed, and are out of stock after a week."
+
+IS_WINE_SAVED = "“{name}” now counts as a wine."
+STILL_NO_WINE = "“{name}” still gets no offer. {reason}"
+ROW_GONE = "The merchant’s list no longer has that row."
+
+
+DETAILS_SAVED = "The merchant’s details were saved."
+STILL_IMPORTING = "Nothing has changed, because a list is being imported. Try again when it has finished."
+PAUSED = "{shop} is paused."
+RESUMED = "{shop} is no longer paused or removed."
+REMOVED = "{shop} was removed. You’ll find it under “removed merchants”."
+LINK_REMOVED = "We no longer check the link. The merchant’s offers stay."
+LIST_CONFIRMED = "The prices of “{name}” now count from today."

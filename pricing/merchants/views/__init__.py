@@ -1,0 +1,1 @@
+"""Serves the pages under Shops. A new site's setup uses some of them too."""

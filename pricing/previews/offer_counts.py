@@ -1,0 +1,216 @@
+"""Counts the offers that a list would give, why its other rows give none, and what it would change.
+
+Each row is tried out by the steps that record it, so we count as the import does. Finding the wines takes most of an
+import's time, so a long first list is estimated from a sample. In a later one, only the changed rows need that.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from django.db.models import Q
+
+from pricing import labels as pricing_labels
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row, read_row_name
+from pricing.catalogues.reports import changes
+from pricing.catalogues.rows import example_offers
+from pricing.catalogues.rows.problems import describe_unclear
+from pricing.catalogues.rows.row_interpreter import RowInterpreter
+from pricing.catalogues.rows.row_source import CatalogueReader, asks_about_cases
+from pricing.file_coverage import is_short_list
+from pricing.import_settings import ShortFileAnswer
+from pricing.listings import recording, state
+from pricing.listings.recording import FileContext, TriedListing
+from pricing.models import CatalogueFile, Listing
+from pricing.money.amounts import format_money
+from pricing.names.listed import ListedPrice
+from pricing.previews import labels
+
+LONGEST_COUNTED = 2_000  # rows of a first list
+SAMPLE_ROWS = 400
+MAX_REASONS = 20  # why rows have no offer; further ones are only counted
+MAX_NAMED = 200  # rows that we would set aside, for each reason
+MAX_EXAMPLES = 8
+REASONS_TO_SET_ASIDE = (labels.NO_SIGN_OF_WINE, labels.OTHER_PRODUCT, pricing_labels.MIXED_CASE)
+COMPARED_PRICE = ("price", "currency", "quantity")
+
+
+@dataclass
+class OfferCounts:
+    """`without_offer` has a count and an example for each reason, and the `names` of rows that we would set aside.
+
+    `listed` counts the rows of the merchant's last list, and `kept` those whose titles are still there.
+    """
+
+    offers: int = 0
+    for_new_wines: int = 0
+    without_offer: list[dict[str, Any]] = field(default_factory=list)
+    sample: int = 0  # the rows from which these are estimated, if they are
+    currency: str = ""  # of most offers
+    examples: list[dict[str, str]] = field(default_factory=list)
+    listed: int = 0
+    kept: int = 0
+    changes: dict[str, Any] | None = None  # None for a first list
+    by_id: dict[str, int] = field(default_factory=dict)  # for `import_catalogue --dry-run --json`
+
+
+class OfferCounter:
+    """Takes a list's rows in their order. `unknown_lines` are those of the rows that may not be wines."""
+
+    def __init__(
+        self, file: CatalogueFile, reader: CatalogueReader, interpreter: RowInterpreter, source_ids: set[str]
+    ) -> None:
+        self._file, self._reader, self._interpreter, self._source_ids = file, reader, interpreter, source_ids
+        self._listed = Listing.objects.filter(merchant=file.merchant_id, in_file=True).order_by()
+        self._is_first = not self._listed.exists()
+        self._step = reader.rows // SAMPLE_ROWS if self._is_first and reader.rows > LONGEST_COUNTED else 1
+        self._example_lines = {
+            sheet["lines_before"] + example["line"] for sheet in file.sheets or () for example in sheet["examples"]
+        }
+        self._context = FileContext(
+            find_listed=source_ids.intersection, is_whole_list=True, asks_about_cases=asks_about_cases(file)
+        )
+        self._identifier = recording.make_identifier(file.merchant, self._context, now=file.as_of)
+
+        self._seen = self._counted = 0
+        self._reasons: dict[str, dict[str, Any]] = {}
+        self._on_sale: list[changes.OnSale] = []
+        self._offers: set[tuple[str, str]] = set()
+        self._titles: set[str] = set()
+        self._by_id: Counter[str] = Counter()
+        self._examples: list[dict[str, str]] = []
+        self.unknown_lines: set[int] = set()
+
+    def add(self, rows: Sequence[RawRow]) -> None:
+        sampled = {row.line for row in rows[-self._seen % self._step :: self._step]}
+        self._seen += len(rows)
+        wanted = [row for row in rows if row.line in sampled or row.line in self._example_lines]
+        readings = [self._interpreter.read(row, self._file.as_of) for row in wanted]
+        prices = [read for read in readings if isinstance(read, ListedPrice)]
+        by_id = {row.source_id: row for row in wanted}
+        row_names = {price.source_id: read_row_name(by_id[price.source_id]) for price in prices}
+        tried = iter(recording.try_out(prices, replace(self._context, row_names=row_names), self._identifier))
+
+        for row, read in zip(wanted, readings, strict=True):
+            listing = None if isinstance(read, RejectedRow) else next(tried)
+            reason = labels.reword(_find_reason(read, listing))
+            if reason == labels.NO_SIGN_OF_WINE:
+                self.unknown_lines.add(row.line)
+            if row.line in sampled:
+                self._count(row, listing, reason)
+
+    def _count(self, row: RawRow, tried: TriedListing | None, reason: str) -> None:
+        self._counted += 1
+        self._by_id[_compare_by_id(tried)] += 1
+        if tried:
+            self._titles.add(tried.listing.title.casefold())
+        if tried and not reason:
+            reason = self._add_offer(tried.listing)
+        if reason:
+            self._count_reason(reason, row)
+
+    def _add_offer(self, listing: Listing) -> str:
+        """Returns why the listing adds no further offer, or ""."""
+        assert listing.wine_id is not None
+        assert listing.price is not None
+        name = changes.name_listing(*(getattr(listing, name) for name in changes.NAME_FIELDS))
+        self._on_sale.append(changes.OnSale(name, listing.wine_id, listing.terms, listing.price, listing.currency))
+        if (listing.wine_id, listing.terms) in self._offers:
+            return labels.REPEATED
+        self._offers.add((listing.wine_id, listing.terms))
+        if len(self._examples) < MAX_EXAMPLES:
+            price = format_money(listing.price, listing.currency) if listing.currency else str(listing.price)
+            self._examples.append({"name": name, "price": price})
+        return ""
+
+    def _count_reason(self, reason: str, row: RawRow) -> None:
+        is_set_aside = reason in REASONS_TO_SET_ASIDE
+        if reason not in self._reasons and len(self._reasons) >= MAX_REASONS and not is_set_aside:
+            return
+        counted = self._reasons.setdefault(reason, {"reason": reason, "rows": 0, "example": name_row(row), "names": []})
+        counted["rows"] += 1
+        if is_set_aside and len(counted["names"]) < MAX_NAMED:
+            counted["names"].append(name_row(row))
+
+    def finish(self) -> OfferCounts:
+        new_ids = {wine.id for wine in self._identifier.changes.new_wines}
+        currencies = Counter(each.currency for each in self._on_sale)
+        counts = OfferCounts(
+            sample=self._counted if self._step > 1 else 0,
+            currency=max(currencies, key=currencies.__getitem__, default=""),
+            examples=self._examples,
+            by_id={name: self._estimate(count) for name, count in self._by_id.items()},
+        )
+
+        for counted in sorted(self._reasons.values(), key=lambda each: -each["rows"]):
+            counts.without_offer.append(counted | {"rows": self._estimate(counted["rows"])})
+        other_reasons = self._counted - len(self._offers) - sum(each["rows"] for each in self._reasons.values())
+        if unreadable := self._reader.unread + self._estimate(other_reasons):
+            counts.without_offer.append({"reason": labels.UNREADABLE_ROW, "rows": unreadable, "example": ""})
+
+        rows = self._reader.rows + self._reader.unread
+        counts.offers = rows - sum(each["rows"] for each in counts.without_offer)
+        for_new_wines = sum(wine_id in new_ids for wine_id, _ in self._offers)
+        counts.for_new_wines = counts.offers * for_new_wines // max(len(self._offers), 1)
+        if not self._is_first and self._file.is_sent:
+            self._compare_with_last_list(counts)
+        return counts
+
+    def _estimate(self, count: int) -> int:
+        return count * self._reader.rows // self._counted
+
+    def _compare_with_last_list(self, counts: OfferCounts) -> None:
+        file, last = self._file, self._reader.last_file
+        is_same_file = last is not None and last.sha256 == file.sha256
+        absent = set()
+        for source_id, title in self._listed.values_list("source_id", "title").iterator():
+            if source_id not in self._source_ids:
+                absent.add(source_id)
+            if not is_same_file:
+                counts.listed += 1
+                counts.kept += title.casefold() in self._titles
+        counts.by_id["absent"] = len(absent)
+        if file.is_copy:
+            return
+
+        read_with = file.read_with
+        is_part = read_with.short_files == ShortFileAnswer.PARTS and is_short_list(
+            counts.kept, counts.listed, read_with
+        )
+        may_stay = Q() if is_part or read_with.keeps_missing_rows else Q(in_file=False) | Q(is_sent_apart=True)
+        staying = changes.read_listings(file.merchant_id, changes.IS_ON_SALE & may_stay)
+        after = [*self._on_sale, *(each for source_id, each in staying.items() if source_id not in self._source_ids)]
+        counts.changes = {}
+        changes.compare(counts.changes, changes.read_listings(file.merchant_id, changes.WAS_LISTED).values(), after)
+
+
+def _find_reason(read: ListedPrice | RejectedRow, tried: TriedListing | None) -> str:
+    """Returns why a row would get no offer, or ""."""
+    if isinstance(read, RejectedRow):
+        return read.reason
+    assert tried is not None
+    listing, _, found = tried
+    if listing.wine_id and listing.price:
+        return ""
+    if obstacle := example_offers.find_obstacle(read):
+        return obstacle
+    if found:
+        return describe_unclear(found.unlisted or found.unmatched)[1]
+    if listing.set_aside_at:
+        return labels.SET_ASIDE if listing.hidden_at else labels.NO_SIGN_OF_WINE
+    return labels.NOT_MATCHED
+
+
+def _compare_by_id(tried: TriedListing | None) -> str:
+    """Returns how a row differs from the one with its ID in the last list."""
+    if tried is None:
+        return "unread"
+    listing, before, _ = tried
+    if not before["in_file"]:
+        return "new"
+    if any(getattr(listing, name) != before[name] for name in state.DETAIL_COLUMNS):
+        return "described_anew"
+    return "asked_anew" if any(getattr(listing, name) != before[name] for name in COMPARED_PRICE) else "same"
