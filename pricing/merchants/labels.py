@@ -1,6 +1,6 @@
 """Has the texts of the pages for adding and managing a merchant."""
 
-ADDRESS_HELP = "A shop, a link to a spreadsheet, or a page that links one. Google Sheets, Drive and Dropbox work too."
+ADDRESS_HELP = "A shop, a link to a spreadsheet or a Google Sheet, or a page that links one."
 FILE_HELP = "A workbook (.xlsx, .xls or .ods) or a CSV file, as the merchant has sent it."
 NAME_HELP = "People see this name beside its prices."
 OPTIONAL_NAME_HELP = "Optional. Choose a merchant that you already have, or enter a new name."
