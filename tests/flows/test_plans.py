@@ -1,4 +1,4 @@
-"""The statements that every price and every purchase runs keep their plans: these must suit tables that will grow."""
+"""The statements that every price, purchase and form runs keep their plans: these must suit tables that will grow."""
 
 import json
 import re
@@ -15,6 +15,7 @@ from jobs.tasks import store as task_store
 from pricing.history import daily_store
 from pricing.search import index as search_index
 from tests.helpers.plans import nodes
+from winecellar.accounts import cache
 from winecellar.purchases import emails, transitions
 from winecellar.purchases import services as purchases_services
 from winecellar.purchases.payments import handler as payments_handler
@@ -43,6 +44,13 @@ STATEMENTS = {
     "settle": emails.SAVE_STATES,
     "still waiting": emails.READ_UNFINISHED,
 }
+# A volatile function in a condition would keep these from their indexes.
+CACHE_STATEMENTS = {
+    "read the cache": cache.READ,
+    "write to the cache": cache.WRITE,
+    "touch an entry": cache.TOUCH,
+    "delete expired entries": cache.DELETE_EXPIRED,
+}
 
 
 def kept_plan(sql: str) -> dict[str, Any]:
@@ -58,22 +66,24 @@ def kept_plan(sql: str) -> dict[str, Any]:
     prepare = re.sub(r"%(?:\((\w+)\))?s", number, sql)
     with connection.cursor() as cursor:
         cursor.execute(f"PREPARE kept AS {prepare}")
-        cursor.execute(f"EXPLAIN (FORMAT JSON) EXECUTE kept ({', '.join(['NULL'] * len(names))})")
+        arguments = f"({', '.join(['NULL'] * len(names))})" if names else ""
+        cursor.execute(f"EXPLAIN (FORMAT JSON) EXECUTE kept {arguments}")
         (answer,) = cursor.fetchone()
         cursor.execute("DEALLOCATE kept")
     found: dict[str, Any] = (json.loads(answer) if isinstance(answer, str) else answer)[0]["Plan"]
     return found
 
 
-@pytest.mark.parametrize("name", STATEMENTS)
+@pytest.mark.parametrize("name", STATEMENTS | CACHE_STATEMENTS)
 def test_it_goes_by_its_indexes_in_tables_that_are_empty_yet(name: str) -> None:
+    sql = (STATEMENTS | CACHE_STATEMENTS)[name]
     with transaction.atomic(), connection.cursor() as cursor:
         # As new as after `migrate`: of a table that is only emptied, what autovacuum has seen in it is remembered.
         for table in connection.introspection.table_names(cursor):
-            if re.search(rf"\b{table}\b", STATEMENTS[name]):
+            if re.search(rf"\b{table}\b", sql):
                 cursor.execute(f"CREATE TEMP TABLE {table} (LIKE public.{table} INCLUDING ALL) ON COMMIT DROP")
         cursor.execute(database.USE_INDEXES)
-        plan = list(nodes(kept_plan(STATEMENTS[name])))
+        plan = list(nodes(kept_plan(sql)))
         transaction.set_rollback(True)
     assert not [node["Node Type"] for node in plan if node["Node Type"] in ("Seq Scan", "Hash Join", "Merge Join")]
     looked_up = [node for node in plan if "Index" in node["Node Type"]]

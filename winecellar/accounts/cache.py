@@ -17,10 +17,12 @@ from jobs.lib.database import execute, fetch_tuples
 READ = """
 SELECT value FROM accounts_cacheentry WHERE key = %s AND (expires_at IS NULL OR expires_at > clock_timestamp())
 """
+# The index finds expired rows by `statement_timestamp()`. It cannot by `clock_timestamp()`, which is volatile.
+DELETE_EXPIRED = "DELETE FROM accounts_cacheentry WHERE expires_at <= statement_timestamp()"
 WRITE = """
 WITH expired AS (
     DELETE FROM accounts_cacheentry WHERE key IN (
-        SELECT key FROM accounts_cacheentry WHERE expires_at <= clock_timestamp() AND key <> %(key)s
+        SELECT key FROM accounts_cacheentry WHERE expires_at <= statement_timestamp() AND key <> %(key)s
         ORDER BY expires_at LIMIT 2 FOR UPDATE SKIP LOCKED
     )
 )
@@ -72,4 +74,4 @@ class SharedCache(BaseCache):
 
 def delete_expired() -> int:
     """Returns how many entries it deleted."""
-    return execute("DELETE FROM accounts_cacheentry WHERE expires_at <= clock_timestamp()")
+    return execute(DELETE_EXPIRED)
