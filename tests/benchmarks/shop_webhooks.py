@@ -2,7 +2,8 @@
 
 We follow a shop of 10,000 simple products that takes 1.5 s for each answer. The site runs gunicorn and one worker, with
 its usual pause between requests. The shop cuts ten prices, each after the last one's email, then 500 at once, and then
-ten more while we read its whole list. Each cut meets another person's alert.
+ten more while we read its whole list. Each of these cuts meets another person's alert. Last, it has used up its burst
+of requests, and cuts 600 prices that nobody watches, followed by one with an alert.
 """
 
 from __future__ import annotations
@@ -27,8 +28,11 @@ FILL = "tests.benchmarks.shop_webhooks_fill"
 STORE_API = "/wp-json/wc/store/v1/products"
 ANSWER_SECONDS = 1.5
 SINGLE_CUTS = 10
+UNWATCHED_CUTS = 600
 USUAL_PRICE, TARGET, CUT_PRICE = 40, 35, 30
 PAGE = 100
+# The next request is a whole pause away. See product_requests.py.
+USE_UP_BURST = "UPDATE pricing_pricesource SET products_paced_until = now() + interval '2 hours 41 seconds'"
 SYLLABLES = ("ba", "che", "dor", "fi", "gau", "lu", "mon", "ri", "sa", "vey")
 
 
@@ -89,6 +93,11 @@ class Setting:
             time.sleep(0.2)
         return [received_at[person] - at for person, at in sent_at.items()]
 
+    def cut_unwatched(self, product_ids: Sequence[int]) -> None:
+        self.shop.prices.update(dict.fromkeys(product_ids, CUT_PRICE))
+        for product_id in product_ids:
+            self._send_webhook(product_id)
+
     def _send_webhook(self, product_id: int) -> float:
         product = {
             "id": product_id,
@@ -137,7 +146,7 @@ def run(products: int, cuts: int) -> None:
         allowed = {"ALLOWED_PRIVATE_SERVERS": web_server.host}
         print(f"following a shop of {products:,} products …")
         server.create(site.DATABASE)
-        alerts = 2 * SINGLE_CUTS + cuts
+        alerts = 2 * SINGLE_CUTS + cuts + 1
         merchant_id = site.call(FILL, web_server.url("/"), str(alerts), str(TARGET), **allowed)
         server.execute("VACUUM ANALYZE", site.DATABASE)
         shop.delay = ANSWER_SECONDS
@@ -152,10 +161,13 @@ def run(products: int, cuts: int) -> None:
             setting = Setting(shop, web.port, merchant_id, mail_log)
             single = [[product_id] for product_id in range(1, 2 * SINGLE_CUTS + 1)]
             measure(setting, "one cut at a time", single[:SINGLE_CUTS])
-            measure(setting, f"{cuts} cuts at once", [range(2 * SINGLE_CUTS + 1, alerts + 1)])
+            measure(setting, f"{cuts} cuts at once", [range(2 * SINGLE_CUTS + 1, alerts)])
             server.execute("UPDATE pricing_pricesource SET due_at = now()", site.DATABASE)
             site.manage("run_job", "due-sources")
             measure(setting, "one at a time, while we read the whole list", single[SINGLE_CUTS:])
+            server.execute(USE_UP_BURST, site.DATABASE)
+            setting.cut_unwatched(range(alerts + 1, alerts + 1 + UNWATCHED_CUTS))
+            measure(setting, f"one behind {UNWATCHED_CUTS} others, in a busy shop", [[alerts]])
 
 
 if __name__ == "__main__":

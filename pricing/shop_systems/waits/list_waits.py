@@ -14,6 +14,7 @@ from typing import NamedTuple
 from django.db.models import F, Q, QuerySet
 from django.db.models.functions import Left
 
+from pricing import callbacks
 from pricing.listings import state
 from pricing.models import CatalogueFile, Listing, ListWait, Merchant, PriceSource
 from pricing.names.listed import ListedPrice
@@ -100,9 +101,19 @@ def begin_for_export(merchant: Merchant, system_ids: Collection[str], *, now: da
 
 
 def list_asked(merchant: Merchant, *, limit: int) -> list[ListWait]:
-    """Returns the waits for the next request. Those that have an answer come last."""
+    """Returns the waits for the next request. Wines with alerts come first, and waits that have an answer last."""
     asked = ListWait.objects.filter(merchant=merchant, asked_at__isnull=False)
-    return list(asked.order_by("-is_unanswered", "asked_at", "system_id")[:limit])
+    watched = _list_watched(merchant) if asked.count() > 1 else []  # most webhooks come alone, and alerts are many
+    is_first_try = Q(asked_at__lte=F("began_at"))  # see `ask_last`
+    ranked = asked.alias(goes_first=Q(system_id__any_of=watched) & is_first_try)
+    return list(ranked.order_by("-is_unanswered", "-goes_first", "asked_at", "system_id")[:limit])
+
+
+def _list_watched(merchant: Merchant) -> list[str]:
+    """Returns the IDs of the unanswered products and pages whose wines have an alert."""
+    listings = state.select_unanswered(merchant).filter(wine__in=callbacks.wines_with_alerts())
+    ids = listings.values_list("source_id", "system_id")
+    return [state.page_of(source_id) or system_id for source_id, system_id in ids]
 
 
 def may_be_cached(wait: ListWait, read_at: datetime) -> bool:

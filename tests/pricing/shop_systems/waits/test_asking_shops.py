@@ -7,10 +7,12 @@ from django.db import transaction
 
 from jobs.models import Delivery
 from jobs.testing import published
+from pricing.constants import PAGE_PREFIX
 from pricing.events import CHECK_PRODUCTS, CHECK_SOURCE
-from pricing.models import CatalogueSettings, ListWait, PriceSource
+from pricing.models import CatalogueSettings, Listing, ListWait, PriceSource
 from pricing.shop_systems.waits import early_readings, list_waits, product_requests
-from tests.helpers.cast import NOW
+from pricing.shop_systems.waits.list_waits import NO_ANSWER
+from tests.helpers.cast import NOW, alert
 from tests.helpers.pricing.listed_products import PRODUCT, at, case, follow
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
@@ -105,3 +107,26 @@ def test_a_long_list_is_not_read_again_at_once(merchant, rows, checked_at, minut
     early_readings.ask_for_list(merchant, now=NOW)
     delivery = Delivery.objects.get()
     assert round((delivery.visible_at - delivery.published_at) / timedelta(minutes=1)) == minutes
+
+
+def wait_behind_others(merchant, system_id, /, **listing):
+    """Lets 600 products wait, and then one whose wine has an alert. Returns the last wait."""
+    follow(merchant)
+    others = {f"woocommerce/{number}": NO_ANSWER for number in range(1_000, 1_600)}
+    list_waits.begin(merchant, others, unanswered=others, now=at(-1))
+    Listing.objects.create(merchant=merchant, wine=alert().wine, matched_by="name", **listing)
+    list_waits.begin(merchant, {system_id: NO_ANSWER}, unanswered=[system_id], now=NOW)
+    return ListWait.objects.get(system_id=system_id)
+
+
+def test_a_watched_wine_is_in_the_first_request_behind_600_other_products(merchant):
+    wait = wait_behind_others(merchant, PRODUCT, source_id="sku", system_id=PRODUCT)
+    assert list_waits.list_asked(merchant, limit=100)[0] == wait
+
+
+def test_a_watched_wines_page_is_read_first_but_holds_up_no_other_if_it_fails(merchant):
+    page = f"{PAGE_PREFIX}0123456789abcdef"
+    wait = wait_behind_others(merchant, page, source_id=f"{page}/1")
+    assert list_waits.list_asked(merchant, limit=100)[0] == wait
+    list_waits.ask_last(wait, now=at(1))
+    assert wait not in list_waits.list_asked(merchant, limit=100)
