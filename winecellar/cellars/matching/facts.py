@@ -98,6 +98,12 @@ def find_undescribed(cellar_ids: Collection[int]) -> Undescribed:
     return Undescribed(sorted(pk for pk in ids if pk > 0), sorted(-pk for pk in ids if pk < 0))
 
 
+def has_many_undescribed(cellar_id: int) -> bool:
+    """Returns whether a page that reads the cellar's facts would keep its reader waiting."""
+    missing = find_undescribed([cellar_id])
+    return len(missing.bottle_ids) + len(missing.note_ids) > ROWS_PER_TRANSACTION
+
+
 def describe_bottles(bottle_ids: Collection[int]) -> None:
     """Works out the facts of these bottles and their entries again. Call it when their wine's description changes."""
     for ids in in_chunks(bottle_ids):

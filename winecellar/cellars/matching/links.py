@@ -2,7 +2,8 @@
 
 A bottle is matched when it is added or edited, and stores the keys of the wines that it may be. The subscription
 `bottle-matching` finds it by those keys. A wine that appears while a bottle is being saved would miss it, so the bottle
-stays due until the job `match-bottles` has seen it too. None of this counts as a change by the owner.
+stays due until a worker has seen it too: the job `match-bottles`, or the task after a large import, whose rows are
+left to that task. None of this counts as a change by the owner.
 Notes without a bottle take the same way, but keep their wine and keys in their facts.
 """
 
@@ -11,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from django.db import transaction
-from django.db.models import Count, Q
+from django.db.models import Count, Q, QuerySet
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.lib.database.schemas import take_lock
@@ -99,8 +100,25 @@ def make_notes_due(note_ids: list[int]) -> None:
 def match_due_bottles(run: Run) -> None:
     """Matches new and edited rows, and all after an upgrade of the matcher. The scheduled job `match-bottles`."""
     chunks = Chunks(run)
-    chunks.repeat(_match_due_chunk, of="rows matched")
+    chunks.repeat(lambda: _match_due_chunk(Bottle.objects.order_by()), of="rows matched")
     chunks.repeat(_match_due_notes, of="notes matched")
+
+
+def match_due_in_cellar(cellar_id: int) -> None:
+    """Matches and describes a cellar's new and edited rows, the newest first, so that the job need not."""
+    newest_first = Bottle.objects.filter(cellar=cellar_id).order_by("-pk")
+    while True:
+        with transaction.atomic():
+            if not _match_due_chunk(newest_first):
+                return
+
+
+def match_imported_bottles(bottle_ids: Collection[int]) -> None:
+    """Matches an import's rows at once if they fit into a chunk, and makes them due. Call it in its transaction."""
+    if len(bottle_ids) <= CHUNK:
+        match_changed_bottles(bottle_ids)
+    else:
+        _make_due(bottle_ids)
 
 
 def match_changed_bottles(bottle_ids: Collection[int]) -> None:
@@ -139,10 +157,9 @@ def _leave_to_job(make_due: Task[[list[int]], None], ids: list[int]) -> None:
         make_due.enqueue(ids[start : start + DUE_AT_ONCE])
 
 
-def _match_due_chunk() -> int:
+def _match_due_chunk(bottles: QuerySet[Bottle]) -> int:
     _take_turn()
-    due = Bottle.objects.filter(_is_due())
-    unlocked = due.order_by().select_for_update(no_key=True, skip_locked=True)
+    unlocked = bottles.filter(_is_due()).select_for_update(no_key=True, skip_locked=True)
     due_ids = list(unlocked.values_list("pk", flat=True)[:CHUNK])
     bottle_ids = _take_chunk(due_ids) or due_ids[:1]
     _match(bottle_ids)

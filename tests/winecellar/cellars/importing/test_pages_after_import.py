@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from django.db import connection, transaction
 
-from jobs.testing import published, run_pending
+from jobs.testing import published, run_job, run_pending
 from pricing.models import Wine
 from tests.helpers import rows_read
 from tests.helpers.cellars.cast import SLOT, cellar
@@ -15,7 +15,7 @@ from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.apply.tasks import MANY_ROWS
 from winecellar.cellars.importing.outcome_labels import describe_omissions
 from winecellar.cellars.importing.preview.services import preview_file
-from winecellar.cellars.matching import facts
+from winecellar.cellars.matching import facts, links
 from winecellar.cellars.models import Bottle, RowFacts
 
 pytestmark = pytest.mark.django_db
@@ -51,6 +51,33 @@ def test_the_worker_leaves_nothing_for_the_first_page_to_describe():
     import_rows(MANY_ROWS)
     run_pending("tasks-default")
     assert facts.find_undescribed([cellar().pk]) == ([], [])
+
+
+@pytest.mark.slow
+def test_after_its_preview_a_large_imports_rows_are_matched_and_described_once(monkeypatch):
+    matched = []
+    choose = links.LinkChooser.choose
+
+    def note_and_choose(chooser, bottle):
+        matched.append(bottle.pk)
+        return choose(chooser, bottle)
+
+    monkeypatch.setattr(links.LinkChooser, "choose", note_and_choose)
+    described = interrupt_first_row(monkeypatch, lambda: None)
+    import_rows(links.CHUNK + 1)
+    run_pending("tasks-default")
+    run_job("match-bottles")
+    assert len(matched) == len(set(matched)) == len(described) == links.CHUNK + 1
+
+
+@pytest.mark.slow
+def test_a_large_import_ends_on_its_report_which_describes_no_row(alice, monkeypatch):
+    monkeypatch.setattr(facts, "ROWS_PER_TRANSACTION", 1)
+    report = upload(alice, "Wine,Vintage,Bottles,Price paid\nMorgon,2020,2,$30\nFleurie,2020,1,\n")
+    response = alice.post(f"{report}/apply", follow=True)
+    assert response.redirect_chain == [(report, 302)]
+    assert "$60.00" in read(response)
+    assert not RowFacts.objects.exists()
 
 
 def interrupt_first_row(monkeypatch, action):

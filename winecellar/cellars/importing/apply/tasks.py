@@ -11,6 +11,7 @@ from jobs.tasks import task_options
 from jobs.tasks.api import task
 from winecellar.cellars.importing.parsed_rows import ParsedFile
 from winecellar.cellars.matching.facts import describe_cellars
+from winecellar.cellars.matching.links import match_due_in_cellar
 
 MANY_ROWS = 200  # fewer are quick with any plan
 
@@ -24,8 +25,9 @@ def prepare_pages_after(parsed: ParsedFile, cellar_id: int) -> None:
 @task
 @task_options(unique=True)
 def prepare_pages(cellar_id: int) -> None:
-    """Describes the new rows. A page that is opened meanwhile starts at their other end, so both share the work."""
+    """Matches and describes the new rows. A page that is opened meanwhile starts at their other end."""
     renew_statistics.call()
+    match_due_in_cellar(cellar_id)
     describe_cellars([cellar_id], newest_first=True)
     renew_statistics.call()  # now with the facts
 
