@@ -96,7 +96,8 @@ def undo_automatic_joins(undone: Correction, *, now: datetime) -> None:
 def lock_families(wine_ids: Collection[str]) -> dict[str, Wine]:
     """Returns these wines and their other vintages and sizes by ID. No import adds one meanwhile."""
     identify.lock()
-    family_ids = Wine.objects.filter(pk__in=wine_ids).values("family_id")
+    # As a subquery beside OR, these would make Postgres read all wines.
+    family_ids = set(Wine.objects.filter(pk__in=wine_ids).values_list("family_id", flat=True))
     rows = Wine.objects.filter(IN_CATALOGUE, Q(pk__in=wine_ids) | Q(family_id__in=family_ids))
     wines = {wine.pk: wine for wine in rows.select_for_update(no_key=True).order_by("pk")}
     if not wines.keys() >= set(wine_ids):

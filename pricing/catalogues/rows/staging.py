@@ -42,11 +42,15 @@ WHERE l.merchant_id = %(merchant)s AND (l.in_file OR %(is_whole_shop)s AND l.sys
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
 # readers/building/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or
 # with its ditto mark. After an upgrade, also those whose row has become unclear, and has another ID for that reason.
+# EXCEPT reads each side once. A join may read the file for each listing, since the import has only just added them.
 GONE_LOTS = """
-SELECT l.source_id FROM pricing_listing l
-WHERE l.merchant_id = %(merchant)s AND l.in_file
-  AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
-  AND (l.source_id LIKE %(lot)s AND EXISTS (
+SELECT l.source_id FROM (
+    SELECT source_id FROM pricing_listing WHERE merchant_id = %(merchant)s AND in_file
+    EXCEPT SELECT source_id FROM {table}
+) missing, LATERAL (
+    SELECT * FROM pricing_listing WHERE merchant_id = %(merchant)s AND source_id = missing.source_id OFFSET 0
+) l
+WHERE (l.source_id LIKE %(lot)s AND EXISTS (
            SELECT FROM {table} s WHERE s.source_id = regexp_replace(l.source_id, '/[0-9]+$', '') AND s.n > 0)
        OR l.source_id LIKE %(derived)s AND (l.title ~ %(ditto)s OR l.producer ~ %(ditto)s)
        OR EXISTS (
