@@ -1,0 +1,128 @@
+"""Runs the product's part of the benchmark `steps`, also with another checkout's code, and prints CPU times as JSON."""
+
+# ruff: noqa: E402 (Django is set up before its models are imported)
+from __future__ import annotations
+
+import io
+import json
+import os
+import sys
+import time
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from uuid import uuid4
+
+import django
+
+django.setup()
+from django.core.management import call_command
+from django.test import Client
+
+from jobs.lib.database import execute
+from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.testing import run_job
+from jobs.worker.process.draining import drain
+from pricing.models import Merchant
+from tests.benchmarks.process import cpu_seconds
+from winecellar.accounts.models import User
+
+HOUR = 3_600
+REQUESTS = 25  # of each kind in a turn
+TURNS = 4
+ENTRIES = 100_000
+FILL_CACHE = """
+INSERT INTO accounts_cacheentry (key, value, expires_at)
+SELECT 'sent-form:' || md5(n::text), '{}', now() + interval '1 hour' + n * interval '10 seconds'
+FROM generate_series(1, %s) n
+"""
+seconds: dict[str, float] = defaultdict(float)
+
+
+@contextmanager
+def step(name: str, *, repeats: int = 1) -> Iterator[None]:
+    server_pid = int(os.environ["BENCH_SERVER_PID"])
+    before = cpu_seconds(server_pid) + time.process_time()
+    yield
+    seconds[name] += (time.process_time() + cpu_seconds(server_pid) - before) / repeats
+
+
+def sign_in() -> Client:
+    client = Client(SERVER_NAME="localhost")
+    client.force_login(User.objects.create_user(f"{uuid4().hex}@bench.example", confirmed=True, name="P"))
+    return client
+
+
+def send_forms() -> None:
+    """Takes turns with an empty and a full cache, after a turn that loads the code."""
+    request_pages(entries=0)
+    seconds.clear()
+    for _ in range(TURNS):
+        request_pages(entries=0)
+        request_pages(entries=ENTRIES)
+
+
+def request_pages(*, entries: int) -> None:
+    execute("TRUNCATE accounts_cacheentry")
+    execute(FILL_CACHE, [entries])
+    execute("VACUUM ANALYZE accounts_cacheentry")
+    client = sign_in()
+    with step(f"a form, {entries:,} entries", repeats=TURNS * REQUESTS):
+        for _ in range(REQUESTS):
+            form = {"currency": "USD", "csrfmiddlewaretoken": uuid4().hex}
+            assert client.post("/cellar/settings", form).status_code == 302
+    with step(f"a suggestion, {entries:,} entries", repeats=TURNS * REQUESTS):
+        for _ in range(REQUESTS):
+            assert client.get("/wines/suggestions?q=chateau").status_code == 200
+
+
+def import_list(path: str) -> None:
+    Merchant.objects.create(pk="mch_first", name="first", currency="USD", default_size_ml=750)
+    with step("import"):
+        call_command("import_catalogue", "mch_first", path, stdout=io.StringIO(), stderr=io.StringIO())
+
+
+def run_subscriptions() -> None:
+    for name in ("family-joining", "search-index"):
+        with step(name):
+            drain([name], seconds=HOUR)
+    with step("other subscriptions, and what follows"):
+        drain(seconds=HOUR)
+
+
+def import_cellar(path: str) -> None:
+    """Follows the redirects, as a browser does. No worker runs meanwhile."""
+    client = sign_in()
+    for page in ("/cellar", "/cellar/import"):
+        client.get(page)
+    with step("uploading, with the preview"), Path(path).open("rb") as file:
+        [(preview, _)] = client.post("/cellar/import", {"file": file}, follow=True).redirect_chain
+    with step("confirming, with the next page"):
+        assert client.post(f"{preview}/apply", follow=True).status_code == 200
+
+
+def finish_cellar() -> None:
+    with step("the worker's tasks"):
+        drain(seconds=HOUR)
+    with step("the job match-bottles"):
+        run_job("match-bottles")
+
+
+def main(name: str, *arguments: str) -> None:
+    freeze_loaded_objects()  # as the web server and the workers do
+    if name == "forms":
+        send_forms()
+    elif name == "import":
+        import_list(*arguments)
+    elif name == "subscriptions":
+        run_subscriptions()
+    elif name == "cellar":
+        import_cellar(*arguments)
+    else:
+        finish_cellar()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
+    print(json.dumps(seconds), flush=True)
