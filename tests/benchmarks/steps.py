@@ -1,6 +1,7 @@
 """Measures the steps for which people wait: `python -m tests.benchmarks.steps CASE`.
 
 forms    a form and a search suggestion, beside an empty cache and beside 100,000 entries
+preview  a new merchant's previews before and after the answers, beside a bare reading of its rows; then next month's
 list     a merchant's first list, from `import_catalogue` until its subscriptions have nothing left to do
 cellar   a cellar's import on a site with a list of 3,000 rows, half of which are in the cellar's file
 
@@ -65,6 +66,14 @@ def measure_list(site: MeasuredSite, rows: list[Row]) -> Seconds:
     return seconds | {"in all": sum(seconds.values())}
 
 
+def measure_previews(site: MeasuredSite, rows: list[Row]) -> Seconds:
+    """In next month's list, a tenth of the prices is lower."""
+    first = [{"id": str(n)} | {name: row[name] for name in ("name", "vintage", "price")} for n, row in enumerate(rows)]
+    seconds = site.measure("first-previews", site.write(first))
+    second = [row if n % 10 else row | {"price": f"{float(row['price']) * 0.9:.2f}"} for n, row in enumerate(first)]
+    return seconds | site.measure("next-preview", site.write(second))
+
+
 def measure_cellar(site: MeasuredSite, rows: list[Row], count: int) -> Seconds:
     """Gives the cellar's file other vintages of the same names if it needs more rows."""
     measure_list(site, rows[:LISTED_FOR_CELLAR])
@@ -90,6 +99,8 @@ def measure(site: MeasuredSite, case: str, names: Path | None, count: int) -> Se
     site.create()
     if case == "forms":
         return site.measure("forms")
+    if case == "preview":
+        return measure_previews(site, read_rows(names, count))
     if case == "list":
         return measure_list(site, read_rows(names, count))
     return measure_cellar(site, read_rows(names, count + LISTED_FOR_CELLAR), count)
@@ -97,7 +108,7 @@ def measure(site: MeasuredSite, case: str, names: Path | None, count: int) -> Se
 
 def main() -> None:
     parser = ArgumentParser(prog="python -m tests.benchmarks.steps", description=__doc__)
-    parser.add_argument("case", choices=["forms", "list", "cellar"])
+    parser.add_argument("case", choices=["forms", "preview", "list", "cellar"])
     parser.add_argument("--rows", type=int, nargs="+", default=[3_000])
     parser.add_argument("--names", type=Path, help="a CSV file with at least name, vintage and price")
     parser.add_argument("--beside", type=Path, metavar="CHECKOUT", help="measure another checkout first")

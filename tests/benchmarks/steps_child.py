@@ -12,6 +12,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 from uuid import uuid4
 
 import django
@@ -19,13 +20,18 @@ import django
 django.setup()
 from django.core.management import call_command
 from django.test import Client
+from django.utils import timezone
 
 from jobs.lib.database import execute
 from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.models import Delivery
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
-from pricing.models import Merchant
+from pricing.catalogues.rows import row_source
+from pricing.models import CatalogueFile, Merchant
 from tests.benchmarks.process import cpu_seconds
+from tests.helpers import cast
+from tests.helpers.catalogues import uploading
 from winecellar.accounts.models import User
 
 HOUR = 3_600
@@ -83,6 +89,42 @@ def import_list(path: str) -> None:
         call_command("import_catalogue", "mch_first", path, stdout=io.StringIO(), stderr=io.StringIO())
 
 
+def sign_in_as_operator() -> Client:
+    client = sign_in()
+    user = User.objects.get(pk=client.session["_auth_user_id"])
+    client.force_login(cast.with_app(user))
+    User.objects.update(is_staff=True, is_superuser=True)
+    client.get("/shops/upload")
+    return client
+
+
+def wait_for_preview(page: Any) -> Any:
+    """Runs the task that reads a long file, if the request has left it to that."""
+    if "Show offers" not in page.text:
+        Delivery.objects.update(visible_at=timezone.now())
+        drain(["tasks-default"], seconds=HOUR)
+    return uploading.reload(page)
+
+
+def preview_first_list(path: str) -> None:
+    client, data = sign_in_as_operator(), Path(path).read_bytes()
+    with step("the first preview"):
+        page = wait_for_preview(uploading.upload(client, data))
+    with step("the preview with the answers"):
+        page = wait_for_preview(uploading.press(page, "Show offers", currency="USD", tax="included"))
+    file = CatalogueFile.objects.get()
+    file.settings = row_source.snapshot_settings(row_source.load_settings(file.merchant))
+    with step("a bare reading"):
+        assert sum(map(len, row_source.CatalogueReader(file).batches(1_000)))
+    uploading.publish(page)
+
+
+def preview_next_list(path: str) -> None:
+    client = sign_in_as_operator()
+    with step("next month's preview"):
+        assert "Publish prices" in wait_for_preview(uploading.upload(client, Path(path).read_bytes())).text
+
+
 def run_subscriptions() -> None:
     for name in ("family-joining", "search-index"):
         with step(name):
@@ -113,6 +155,10 @@ def main(name: str, *arguments: str) -> None:
     freeze_loaded_objects()  # as the web server and the workers do
     if name == "forms":
         send_forms()
+    elif name == "first-previews":
+        preview_first_list(*arguments)
+    elif name == "next-preview":
+        preview_next_list(*arguments)
     elif name == "import":
         import_list(*arguments)
     elif name == "subscriptions":
