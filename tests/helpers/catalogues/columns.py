@@ -1,4 +1,4 @@
-"""Imports tables, and opens the choice of their columns."""
+"""Imports tables, and answers the questions about their columns."""
 
 from django.urls import reverse
 
@@ -8,6 +8,7 @@ from pricing.models import CatalogueSettings
 from pricing.names.bottle_sizes import COUNT_MISSING
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.reading import take
+from tests.helpers.catalogues.uploading import press
 
 BRANDS = csv("Hollin,Barolo Cannubi,2019,70", "Marten,Rioja Alta Viña Sola,2019,14", head="Brand,Name,Vintage,Price")
 RIGHTS = ("view_cataloguefile", "add_cataloguefile", "change_cataloguesettings")
@@ -25,16 +26,33 @@ def imported_by_older_release(shop, data, **kinds):
     file.save()
 
 
+def open_questions(client, file):
+    """Follows the link of a file's report or email."""
+    return client.get(reverse("list-answers", args=[file.pk]), follow=True)
+
+
 def open_choice(client, file):
-    """Returns the form's address and values, as filled in by a person who agrees with each of our guesses."""
-    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
-    values = {}
-    for form in client.get(address).context["forms"]:
+    """Returns the preview's address and values, as filled in by a person who agrees with each of our guesses."""
+    page = open_questions(client, file)
+    forms = page.context["forms"]
+    values = {field.html_name: field.value() for field in forms.prices}
+    if "tax" in values:
+        values["tax"] = values["tax"] or "included"
+    for form in forms.sheets:
         values |= {field.html_name: field.value() for field in form}
         values |= {form.add_prefix(field_name(column)): column.kind for column in form.open_columns}
         if "verdict" in form.fields:
             values[form.add_prefix("verdict")] = "yes"
-    return address, {name: value for name, value in values.items() if value}
+    return page.wsgi_request.path, {name: value for name, value in values.items() if value}
+
+
+def publish_choice(client, address, values):
+    """Sends the answers, and publishes the preview that they give. Returns that preview. Nothing is imported yet."""
+    preview = client.post(address, values, follow=True)
+    if "since" in values:  # this question appears with a changed answer
+        preview = press(preview, "Show offers", since=values["since"])
+    press(preview, "Publish prices")
+    return preview
 
 
 def table(*lines):

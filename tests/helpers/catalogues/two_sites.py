@@ -23,6 +23,7 @@ from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, DailyPrice, 
 from pricing.money.conversion import stated_price
 from pricing.offers.selectors import load_offers
 from tests.helpers import cast
+from tests.helpers.catalogues.columns import open_questions
 from tests.helpers.catalogues.importing import csv, shelf
 from tests.helpers.catalogues.uploading import IN_EUROS_WITH_TAX, press, publish, reload, sign_in, upload
 from tests.helpers.cellars import cast as cellars
@@ -81,7 +82,7 @@ def draw_story(mistake, seed):
             pair[:] = [price + draw.choice((0, 0, -300, 300)) for price in pair]
         missing, sold_out = draw.sample(WINES, 2)
         lists.append({wine: (0 if wine == sold_out else 5, *prices[wine]) for wine in WINES if wine != missing})
-    routes = ["change answers", "next list", "settings" if MISTAKES[mistake].is_setting else "choose columns"]
+    routes = ["change answers", "next list", "settings" if MISTAKES[mistake].is_setting else "link in report"]
     kinds = ("percent", "percent", "threshold", "threshold", "any", "low", "back")
     return Story(
         mistake,
@@ -158,13 +159,11 @@ class Site:
         operator, answers = self._operator(), self.right_answer | FROM_THE_START
         if self.story.route == "change answers":
             self._answer(press(operator.get("/shops/merchants/mch_1"), "Change answers"), answers)
-            return
-        if self.story.route == "settings":
-            address, button = reverse("admin:pricing_cataloguesettings_change", args=["mch_1"]), "Save"
+        elif self.story.route == "link in report":
+            self._answer(open_questions(operator, CatalogueFile.objects.latest("pk")), answers)
         else:
-            file = CatalogueFile.objects.latest("pk")
-            address, button = reverse("admin:pricing_cataloguefile_columns", args=[file.pk]), "Save columns"
-        assert find_form(operator.get(address), button).send(operator, **answers).status_code == 302
+            page = operator.get(reverse("admin:pricing_cataloguesettings_change", args=["mch_1"]))
+            assert find_form(page, "Save").send(operator, **answers).status_code == 302
 
     def _create_alerts(self, after_list):
         for owner, (number, wine, kind, percent) in enumerate(self.story.alerts):
