@@ -10,6 +10,7 @@ from django.db.models import Q, QuerySet
 
 from pricing.catalogues import files
 from pricing.catalogues.answers import column_choices
+from pricing.catalogues.rows import row_source
 from pricing.following.sources import linked_files
 from pricing.following.sources import services as sources
 from pricing.merchants import labels
@@ -123,6 +124,7 @@ def _move(draft: CatalogueFile, link: PriceSource | None, merchant: Merchant, is
         link.save(update_fields=["merchant", "entered_name"])
         draft.as_of = linked_files.date_after_last_list(merchant, draft.as_of, now=draft.received_at)
     else:
+        is_new |= _select_uploaded(merchant).filter(preview__adds_merchant=True).exists()
         _select_uploaded(merchant).delete()
     draft.merchant = merchant
     draft.save(update_fields=["merchant", "as_of"])
@@ -150,6 +152,33 @@ def reopen(file: CatalogueFile, answers: Answers, *, now: datetime) -> Catalogue
     return draft
 
 
+def find_waiting_list(file: CatalogueFile) -> CatalogueFile | None:
+    """Returns the merchant's last list if it is newer than this one, and was refused for lack of an answer."""
+    last = files.select_sent().filter(merchant=file.merchant_id, as_of__gt=file.as_of).order_by("as_of").last()
+    if last is None or last.status != CatalogueFile.Status.REFUSED:
+        return None
+    return last if row_source.describe_waiting(last.sheets or []) and last.pieces.exists() else None
+
+
+def _find_successor(draft: CatalogueFile) -> CatalogueFile | None:
+    if not (draft.is_draft and draft.is_copy):
+        return None
+    return find_waiting_list(draft) or publishing.find_newer_list(draft)
+
+
+def move_to_newer_list(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
+    """Replaces the draft of a reopened list by one of a list that has come since, with its answers. Raises DraftError.
+
+    A merchant may send lists faster than an operator answers.
+    """
+    newer = _find_successor(draft)
+    if newer is None:
+        return None
+    answers = drafts.select_valid_answers(draft, row_source.load_settings(draft.merchant))
+    discard(draft)
+    return reopen(newer, answers, now=now)
+
+
 def read_again_if_outdated(draft: CatalogueFile) -> bool:
     """Returns whether its preview no longer showed what it would publish."""
     if not drafts.is_outdated(draft):
@@ -168,6 +197,8 @@ def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile | PriceSour
 
     Returns the source that is followed now, or else the queued file, or None if the draft has changed meanwhile.
     """
+    if _find_successor(draft):
+        return None  # see `move_to_newer_list`
     try:
         with transaction.atomic():
             if source := find_new_source(draft):

@@ -30,6 +30,7 @@ REPLACES_ANSWERS = (
     "Answers or settings were changed after you opened that page. This preview uses your answers instead. "
     "Check them before you publish."
 )
+MOVED_TO_NEWER_LIST = "A newer list has arrived meanwhile. Check its preview with your answers, and then publish."
 PUBLISHING = "We are publishing “{name}”."
 UNCHANGED = "This list is already published with these answers."
 DISCARDED = "The preview was discarded. Nothing has changed."

@@ -47,7 +47,8 @@ class AskingSheetForm(SheetForm):
     def __init__(self, data: Any, *, sheet: StoredSheet, asked: Mapping[str, str], **options: Any) -> None:
         super().__init__(data, sheet=sheet, **options)
         [self.result] = sheet_summaries.summarize([sheet])
-        self.examples = [offer._replace(note=preview_labels.reword(offer.note)) for offer in self.result.examples]
+        shown = [] if self.open_columns else self.result.examples  # they would suggest our guess
+        self.examples = [offer._replace(note=preview_labels.reword(offer.note)) for offer in shown]
         questions = {str(column.place): sheet["columns"][column.place]["question"] for column in self.open_columns}
         self.asked = {**asked, **questions}
 

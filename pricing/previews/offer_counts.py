@@ -6,7 +6,7 @@ import's time, so a long first list is estimated from a sample. In a later one, 
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -63,7 +63,9 @@ class OfferCounter:
     def __init__(
         self, file: CatalogueFile, reader: CatalogueReader, interpreter: RowInterpreter, source_ids: set[str]
     ) -> None:
-        self._file, self._reader, self._interpreter, self._source_ids = file, reader, interpreter, source_ids
+        self._file, self._reader, self._interpreter = file, reader, interpreter
+        self._full_ids = _find_ids_with_zeros(file.merchant_id, source_ids)
+        self._source_ids = {self._full_ids.get(source_id, source_id) for source_id in source_ids}
         self._listed = Listing.objects.filter(merchant=file.merchant_id, in_file=True).order_by()
         self._is_first = not self._listed.exists()
         self._step = reader.rows // SAMPLE_ROWS if self._is_first and reader.rows > LONGEST_COUNTED else 1
@@ -71,7 +73,7 @@ class OfferCounter:
             sheet["lines_before"] + example["line"] for sheet in file.sheets or () for example in sheet["examples"]
         }
         self._context = FileContext(
-            find_listed=source_ids.intersection, is_whole_list=True, asks_about_cases=asks_about_cases(file)
+            find_listed=self._source_ids.intersection, is_whole_list=True, asks_about_cases=asks_about_cases(file)
         )
         self._identifier = recording.make_identifier(file.merchant, self._context, now=file.as_of)
 
@@ -88,6 +90,7 @@ class OfferCounter:
         sampled = {row.line for row in rows[-self._seen % self._step :: self._step]}
         self._seen += len(rows)
         wanted = [row for row in rows if row.line in sampled or row.line in self._example_lines]
+        wanted = [row._replace(source_id=self._full_ids.get(row.source_id, row.source_id)) for row in wanted]
         readings = [self._interpreter.read(row, self._file.as_of) for row in wanted]
         prices = [read for read in readings if isinstance(read, ListedPrice)]
         by_id = {row.source_id: row for row in wanted}
@@ -152,6 +155,8 @@ class OfferCounter:
             counts.without_offer.append({"reason": labels.UNREADABLE_ROW, "rows": unreadable, "example": ""})
 
         rows = self._reader.rows + self._reader.unread
+        counts.by_id["unread"] = counts.by_id.get("unread", 0) + self._reader.unread
+        counts.by_id["new"] = counts.by_id.get("new", 0) + rows - sum(counts.by_id.values())  # what rounding has lost
         counts.offers = rows - sum(each["rows"] for each in counts.without_offer)
         for_new_wines = sum(wine_id in new_ids for wine_id, _ in self._offers)
         counts.for_new_wines = counts.offers * for_new_wines // max(len(self._offers), 1)
@@ -177,14 +182,24 @@ class OfferCounter:
             return
 
         read_with = file.read_with
-        is_part = read_with.short_files == ShortFileAnswer.PARTS and is_short_list(
-            counts.kept, counts.listed, read_with
-        )
+        is_short = is_short_list(counts.kept, counts.listed, read_with)
+        is_part = self._reader.broken or (is_short and read_with.short_files == ShortFileAnswer.PARTS)
         may_stay = Q() if is_part or read_with.keeps_missing_rows else Q(in_file=False) | Q(is_sent_apart=True)
         staying = changes.read_listings(file.merchant_id, changes.IS_ON_SALE & may_stay)
         after = [*self._on_sale, *(each for source_id, each in staying.items() if source_id not in self._source_ids)]
         counts.changes = {}
         changes.compare(counts.changes, changes.read_listings(file.merchant_id, changes.WAS_LISTED).values(), after)
+
+
+def _find_ids_with_zeros(merchant_id: str, source_ids: set[str]) -> dict[str, str]:
+    """Returns the IDs that `staging.restore_leading_zeros` would restore, by those that the list has instead."""
+    listings = Listing.objects.filter(merchant=merchant_id).order_by().values_list("source_id", flat=True)
+    with_zeros = defaultdict(list)
+    for source_id in listings.filter(in_file=True, source_id__regex="^0[0-9]+$"):
+        with_zeros[source_id.lstrip("0")].append(source_id)
+    taken = set(listings.filter(source_id__any_of=list(with_zeros)))
+    unique = {short: full[0] for short, full in with_zeros.items() if len(full) == 1 and short not in taken}
+    return {short: full for short, full in unique.items() if full not in source_ids}
 
 
 def _find_reason(read: ListedPrice | RejectedRow, tried: TriedListing | None) -> str:

@@ -37,10 +37,15 @@ def publish(draft: CatalogueFile, *, now: datetime) -> CatalogueFile:
     return file
 
 
+def find_newer_list(draft: CatalogueFile) -> CatalogueFile | None:
+    """Returns the merchant's last list if its prices are newer than the draft's."""
+    later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
+    return later.exclude(status=CatalogueFile.Status.REFUSED).order_by("as_of").last() if draft.is_sent else None
+
+
 def save_answers(draft: CatalogueFile, *, now: datetime) -> None:
     """Raises DraftChangedError or NewerListError. Call it in a transaction."""
-    later = files.select_sent().filter(merchant=draft.merchant_id, as_of__gt=draft.as_of)
-    if draft.is_sent and later.exclude(status=CatalogueFile.Status.REFUSED).exists():
+    if find_newer_list(draft):
         raise NewerListError(draft.merchant)
 
     stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant=draft.merchant)

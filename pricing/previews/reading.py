@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import marshal
+from collections import Counter
 from collections.abc import Callable, Sequence
+from copy import copy
 from dataclasses import dataclass, field, replace
 from tempfile import SpooledTemporaryFile
 from typing import Any
@@ -12,12 +14,14 @@ from django.conf import settings
 from django.template.defaultfilters import pluralize
 
 from pricing import labels as pricing_labels
+from pricing.catalogues.importing import importer
 from pricing.catalogues.readers.building.listing_details import read_details
 from pricing.catalogues.readers.cells.prices import InvalidCurrencyError, is_amount, read_currency
 from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.rows import row_source
 from pricing.catalogues.rows.row_interpreter import STAND_INS
 from pricing.catalogues.rows.row_source import CatalogueReader
+from pricing.file_coverage import FileFacts, decide_coverage
 from pricing.models import CatalogueFile
 from pricing.previews import labels
 from pricing.previews.offer_counts import OfferCounter, OfferCounts
@@ -31,6 +35,7 @@ class ListPreview:
     """What a list would publish. `needs_…`: some of its prices do not say it."""
 
     error: str = ""
+    refusal: str = ""  # why the import would refuse the rows, although we can read them
     unclear_prices: list[str] = field(default_factory=list)  # their decimal sign is in doubt
     rows: int = 0
     needs_currency: bool = False
@@ -78,17 +83,20 @@ def _read(file: CatalogueFile, reader: CatalogueReader, progress: Progress, *, c
     """Keeps the rows until the last was read, since all prices together show how they are written."""
     found = ListPreview()
     source_ids: set[str] = set()
+    names: Counter[tuple[str, str, str]] = Counter()
     with SpooledTemporaryFile(settings.CATALOGUE_PIECE_BYTES) as spool:
         sizes = []
         for batch in reader.batches(ROWS_AT_ONCE, keep_alive=lambda: progress(0)):
             rows = [row for number, row in batch if number]
             source_ids.update(row.source_id for _, row in batch)
+            names.update((row.title, row.producer, row.vintage) for row in rows if not row.wine_id)
             _note_needs(found, rows)
             sizes.append(spool.write(marshal.dumps([tuple(row) for row in rows])))
             progress(reader.rows)
         interpreter = reader.finish()
         file.sheets = reader.sheets()
         found.rows = reader.rows + reader.unread
+        found.refusal = _find_refusal(file, reader, names)
         if not counts_offers:
             return found
 
@@ -100,6 +108,22 @@ def _read(file: CatalogueFile, reader: CatalogueReader, progress: Progress, *, c
     found.counts = counter.finish()
     _correct_examples(file.sheets, counter.unknown_lines)
     return found
+
+
+def _find_refusal(file: CatalogueFile, reader: CatalogueReader, names: Counter[tuple[str, str, str]]) -> str:
+    """Applies the checks that the import makes once it has all rows. `names` counts titles, producers and vintages."""
+    try:
+        importer.refuse_repeated_name((title, count) for (title, _, _), count in names.items() if title)
+    except row_source.FileRefusedError as refusal:
+        return str(refusal)
+    usual_rows = row_source.load_settings(file.merchant).rows
+    trial = copy(file)
+    trial.rows = reader.rows
+    trial.coverage = decide_coverage(
+        FileFacts(rows=reader.rows, usual_rows=usual_rows, has_price=False), file.read_with
+    )
+    is_refused = importer.has_lost_its_prices(trial, reader, usual_rows=usual_rows or 0)
+    return pricing_labels.LIST_WITHOUT_PRICES if is_refused else ""
 
 
 def _note_needs(found: ListPreview, rows: Sequence[RawRow]) -> None:

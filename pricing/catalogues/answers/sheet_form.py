@@ -27,7 +27,6 @@ from pricing.catalogues.readers.columns.kinds import (
 )
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
-from pricing.catalogues.reports import sheet_summaries
 from pricing.catalogues.rows import example_offers
 from pricing.column_choice import ColumnChoiceForm, field_name
 from pricing.tables.columns import Column, Evidence, Kind
@@ -61,7 +60,6 @@ class SheetForm(ColumnChoiceForm):
 
     def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
         self.sheet = sheet
-        self.result: sheet_summaries.SheetSummary | None = None  # of the present choice
         self.unit_question: Mapping[str, Any] | None = sheet.get("unit_question")  # older reports have none
         self.saved_answer: str = sheet.get("unit_answer", "")
         self.all_columns = [

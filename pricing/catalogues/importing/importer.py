@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import datetime
@@ -139,7 +139,8 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
         _copy_rows(file, reader, prefetcher, progress)
         reader.require_answers()
         interpreter = reader.finish()
-        _refuse_repeated_name(file, reader.rows)
+        if reader.rows > MAX_ROWS_OF_NAME:
+            refuse_repeated_name(staging.find_repeated_names(file.stage, limit=MAX_ROWS_OF_NAME))
     except row_source.FileRefusedError:
         _save_unread(file, reader)
         raise
@@ -159,7 +160,7 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     if file.cursor == 0:  # afterwards, the listings have some of the file's own rows
         facts = file_facts.find_facts(file, reader, usual_rows=last_rows, is_late=is_late)
         file.coverage = decide_coverage(facts, file.read_with)
-    if _has_lost_its_prices(file, reader, usual_rows=last_rows or 0):
+    if has_lost_its_prices(file, reader, usual_rows=last_rows or 0):
         _save_unread(file, reader)
         raise row_source.FileRefusedError(labels.LIST_WITHOUT_PRICES)
     file.absent, file.status = None, Status.APPLYING
@@ -168,17 +169,15 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
         file.save()
 
 
-def _refuse_repeated_name(file: CatalogueFile, rows: int) -> None:
+def refuse_repeated_name(counts: Iterable[tuple[str, int]]) -> None:
     """Refuses a list with too many rows of one wine. Other products, such as gift cards, are not matched."""
-    if rows <= MAX_ROWS_OF_NAME:
-        return
-    for name, count in staging.find_repeated_names(file.stage, limit=MAX_ROWS_OF_NAME):
-        if is_wine(read_listing(name)) is not False:
+    for name, count in counts:
+        if count > MAX_ROWS_OF_NAME and is_wine(read_listing(name)) is not False:
             reason = labels.NAME_REPEATED.format(count=count, name=name[:100], limit=MAX_ROWS_OF_NAME)
             raise row_source.FileRefusedError(reason)
 
 
-def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader, *, usual_rows: int) -> bool:
+def has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader, *, usual_rows: int) -> bool:
     """Returns whether no row has a price, and that would end offers that the shop has not meant to end.
 
     A merchant may send only the wines that have sold out. The offers of pages without a price merely lapse.

@@ -137,11 +137,16 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         file.delete()
 
     sheets, sheet_lines = sheet_summaries.as_json(file.sheets), sheet_summaries.as_lines(file.sheets)
-    if error := found.error or row_source.describe_waiting(file.sheets or []):
+    if error := found.error or row_source.describe_waiting(file.sheets or []) or found.refusal:
         return {"error": error, "sheets": sheets}, [error, *sheet_lines], True
     by_id = {name: found.counts.by_id.get(name, 0) for name in DRY_RUN_KEYS}
-    by_id["unread"] = found.rows - sum(by_id[name] for name in ("new", "described_anew", "asked_anew", "same"))
-    as_json = {"dry_run": True, "read": found.rows, **by_id, "offers": found.counts.offers}
+    as_json = {
+        "dry_run": True,
+        "read": found.rows,
+        **by_id,
+        "offers": found.counts.offers,
+        "sample": found.counts.sample,
+    }
     asked_by_sheets = questions.list_of_published(file)
     notes = [question for question in open_questions if question not in asked_by_sheets]
     return (

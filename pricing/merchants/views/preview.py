@@ -24,7 +24,7 @@ from pricing.following.sources.views import CAN_SEE, SHOPS, ShopFlow
 from pricing.merchants import adding, labels, selectors, statuses
 from pricing.merchants.question_forms import NameForm, PreviewForms
 from pricing.models import CatalogueFile, PriceSource
-from pricing.previews import drafts
+from pricing.previews import drafts, publishing
 
 OLD_FILE = timedelta(days=7)  # from then on, the preview says when a link's file last changed
 
@@ -40,7 +40,8 @@ def open_answers(request: HttpRequest, pk: int) -> HttpResponse:
         return redirect("list-preview", waiting.pk)
     if file.is_sent:
         try:
-            return redirect("list-preview", adding.reopen(file, {}, now=timezone.now()).pk)
+            draft = adding.reopen(adding.find_waiting_list(file) or file, {}, now=timezone.now())
+            return redirect("list-preview", draft.pk)
         except adding.DraftError as error:
             messages.error(request, str(error))
     return redirect("list-merchant", file.merchant_id)
@@ -73,9 +74,23 @@ def preview_list(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpR
     is_sent = request.method == "POST" and act != "discard"
     if not (file.is_draft or is_sent) and (current := column_choices.find_current(file)) != file:
         return redirect(flow.preview, current.pk) if current.preview else redirect("list-merchant", file.merchant_id)
+    if not is_sent and (response := _move_to_newer_list(request, file, flow)):
+        return response
     if file.is_draft and not is_sent and adding.read_again_if_outdated(file):
         messages.info(request, labels.READ_AGAIN)
     return _show_or_take(request, file, source, flow, is_sent=is_sent, may_answer=may_answer)
+
+
+def _move_to_newer_list(request: HttpRequest, file: CatalogueFile, flow: ShopFlow) -> HttpResponse | None:
+    try:
+        moved = adding.move_to_newer_list(file, now=timezone.now())
+    except adding.DraftError as error:
+        messages.error(request, str(error))
+        return redirect("list-merchant", file.merchant_id)
+    if moved is None:
+        return None
+    messages.info(request, labels.MOVED_TO_NEWER_LIST)
+    return redirect(flow.preview, moved.pk)
 
 
 def _show_or_take(
@@ -115,7 +130,7 @@ def _show_or_take(
     context |= {
         "found": found,
         "forms": forms,
-        "error": error,
+        "error": error or found.refusal,
         "seen_hash": seen_hash,
         "may_answer": may_answer,
         "changes": selectors.list_changes(found.counts.changes),
@@ -133,7 +148,7 @@ def _take_answers(
     `is_stale`: the page has shown other answers or offers than the file has now.
     """
     is_agreed = request.POST.get("act") == "publish" and not forms.is_open()
-    if is_agreed and file.is_draft and drafts.is_outdated(file):
+    if is_agreed and file.is_draft and drafts.is_outdated(file) and not publishing.find_newer_list(file):
         return redirect(flow.preview, file.pk)  # which reads it with the new settings
     if name := forms.name.changed_answer():
         added_id, keeps_answers = file.merchant_id, not forms.name.means_other_merchant()
