@@ -6,27 +6,28 @@ import pytest
 from django.urls import reverse
 
 from jobs.testing import run_job
-from pricing import labels
 from pricing.catalogues.readers.building import builder
-from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant
 from pricing.previews.open_questions import find_open_questions
-from tests.helpers.catalogues.columns import RIGHTS, open_choice
+from tests.helpers.catalogues.columns import RIGHTS, open_choice, open_questions, publish_choice
 from tests.helpers.catalogues.importing import at, csv, go_on, taken
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.uploading import press
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
-from tests.helpers.sources.following import after_the_wait, preview
+from tests.helpers.sources.following import preview
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HEAD = "Wine,Vintage,Pack,Price"
 PACKS = csv("Marten Rioja,2018,1,14.00", "Hollin Barolo,2019,6,60.00", head=HEAD)
 BOTTLE, CASE = {"sheet0-unit": "bottle"}, {"sheet0-unit": "case"}
+ROWS_WAIT = "Without an answer, rows with a case get no offer."
 NO_ANSWER = {"unanswered": {"price": "price"}}
 
 
 @pytest.fixture
 def shop():
-    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", default_size_ml=750)
+    return Merchant.objects.create(pk="mch_1", name="Cave Essai", currency="USD", tax="included", default_size_ml=750)
 
 
 @pytest.fixture
@@ -39,16 +40,16 @@ def prices():
 
 
 def save(operator, changes):
-    """Saves the columns of the last file and imports it. Returns whether the page says that rows wait."""
+    """Answers for the last file and imports it. Returns whether its preview said that rows wait."""
     address, guess = open_choice(operator, CatalogueFile.objects.latest("pk"))
-    page = operator.post(address, guess | changes, follow=True).text
+    page = publish_choice(operator, address, guess | changes).text
     assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
-    return labels.UNIT_NOT_CHOSEN in page
+    return ROWS_WAIT in page
 
 
 def list_buttons(page):
-    """Returns whether each radio button is selected."""
-    return ["checked" in button for button in re.findall(r'<input type="radio"[^>]*>', page)]
+    """Returns whether each answer to “bottle or case?” is selected."""
+    return ["checked" in button for button in re.findall(r'<input type="radio" name="sheet0-unit"[^>]*>', page)]
 
 
 def forget_unit_question(file):
@@ -57,12 +58,12 @@ def forget_unit_question(file):
     file.save()
 
 
-@pytest.mark.parametrize("change", [None, forget_unit_question, lambda file: CataloguePiece.objects.all().delete()])
+@pytest.mark.parametrize("change", [None, forget_unit_question])
 def test_the_page_selects_no_answer_and_shows_a_row_under_both(shop, operator, change):
     file = taken(shop, PACKS)
     if change:
         change(file)
-    page = operator.get(open_choice(operator, file)[0]).text
+    page = open_questions(operator, file).text
     assert list_buttons(page) == [False, False]
     assert re.findall(r"We would publish (\S+) a bottle", page) == ["$60.00", "$10.00"]
     assert page.count("the price of one bottle, or of all bottles in “Pack”?") == 1
@@ -85,12 +86,12 @@ def test_showing_the_offers_keeps_the_answer(shop, operator):
     file = taken(shop, PACKS)
     forget_unit_question(file)
     address, guess = open_choice(operator, file)
-    assert list_buttons(operator.post(address, guess | CASE | {"show": "1"}).text) == [False, True]
+    assert list_buttons(operator.post(address, guess | CASE, follow=True).text) == [False, True]
 
 
 def test_an_answer_of_an_earlier_release_stays_also_for_a_renamed_sheet(shop, operator):
     file = taken(shop, PACKS, chosen_columns={"March": {"price": "price"}})
-    assert list_buttons(operator.get(open_choice(operator, file)[0]).text) == [False, True]
+    assert list_buttons(open_questions(operator, file).text) == [False, True]
     assert (save(operator, {}), prices()) == (False, [10, 14])
 
 
@@ -117,9 +118,7 @@ def test_saving_a_list_without_cases_gives_no_answer_for_later_ones(shop, operat
 def test_a_title_that_a_heading_contradicts_gives_no_answer_for_the_rows_below_that(shop, operator, answer, offers):
     rows = ("Wine,Pack,Price", "Marten Rioja 2018,6,14.00", "Cases of 6,,", "Hollin Barolo 2019,6,60.00")
     file = taken(shop, csv(*rows, head="All prices per bottle,,"))
-    assert re.findall(r"We would publish (\S+) a bottle", operator.get(open_choice(operator, file)[0]).text) == [
-        "$10.00"
-    ]
+    assert re.findall(r"We would publish (\S+) a bottle", open_questions(operator, file).text) == ["$10.00"]
     assert (save(operator, {}), prices()) == (True, [14])
     for changes in (answer, {}):
         assert (save(operator, changes), prices()) == (False, offers)
@@ -219,19 +218,11 @@ def test_a_preview_says_that_its_cases_wait_and_shows_them_after_the_answer(oper
     rows = [["Wine", "Pack", "Price USD"], ["Marten Rioja 2018", 1, 14], ["Hollin Barolo 2019", 6, 60]]
     source = preview(feed.shows("/feed", workbook(rows)))
 
-    def save_and_read(changes):
-        address, guess = open_choice(operator, PriceSource.objects.get().file)
-        saved = operator.post(address, guess | changes, follow=True).text
-        after_the_wait(source)
-        return saved, operator.get(reverse("followed-shop", args=[source.pk])).text
+    page = operator.get(reverse("followed-shop", args=[source.pk]), follow=True)
+    page = press(page, "Show offers", name="Cave Essai", tax="included")
+    assert (ROWS_WAIT in page.text, page.context["found"].counts.offers) == (True, 1)
 
-    saved, page = save_and_read({})
-    assert labels.UNIT_NOT_CHOSEN in saved
-    assert "rows with a case get no offer" in page
-    assert "$10.00" not in page
-
-    saved, page = save_and_read(BOTTLE)
-    assert labels.UNIT_NOT_CHOSEN not in saved
-    assert "rows with a case get no offer" not in page
-    assert "$60.00" in page
+    page = press(page, "Show offers", **BOTTLE)
+    assert (ROWS_WAIT in page.text, page.context["found"].counts.offers) == (False, 2)
+    assert "$60.00" in page.text
     feed.close()

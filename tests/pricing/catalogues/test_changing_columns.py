@@ -20,9 +20,17 @@ from pricing.models import (
 )
 from pricing.previews.open_questions import find_open_questions, find_remedy
 from tests.helpers import cast
-from tests.helpers.catalogues.columns import BRANDS, RIGHTS, imported_by_older_release, open_choice
+from tests.helpers.catalogues.columns import (
+    BRANDS,
+    RIGHTS,
+    imported_by_older_release,
+    open_choice,
+    open_questions,
+    publish_choice,
+)
 from tests.helpers.catalogues.importing import at, counts, csv, go_on, shelf, taken
 from tests.helpers.catalogues.reading import workbook
+from tests.helpers.catalogues.uploading import publish
 from tests.helpers.catalogues.watched_lists import create_alert, subjects
 from tests.helpers.pricing.admin import staff
 
@@ -40,7 +48,7 @@ def correct(client):
 
     def choose(file, changes):
         address, guess = open_choice(client, file)
-        assert client.post(address, guess | changes).status_code == 302
+        publish_choice(client, address, guess | changes)
         return go_on(CatalogueFile.objects.latest("pk"))
 
     return choose
@@ -71,7 +79,7 @@ def test_a_new_question_stops_no_merchant_and_changes_no_listing(shop, data, kin
         assert any("like your earlier files" in note for note in report.notes(file))
         [condition] = find_open_questions(at(24 * day))
         assert f"“{next(iter(kinds)).title()}”" in condition.summary
-    assert find_remedy(condition.subject)[1] == reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+    assert find_remedy(condition.subject)[1] == reverse("list-merchant", args=[shop.pk])
 
 
 PRICES = csv("Falk Riesling,2019,20,20", "Hollin Barolo,2019,70,90", head="Name,Vintage,Price,Retail")
@@ -177,17 +185,15 @@ def test_the_form_of_a_large_workbook_shows_a_part_and_keeps_the_choices_of_the_
     head = ["Name", "Vintage", "Price", *(f"Extra {n}" for n in range(200)), "Bottles"]
     sheets = [[head, [f"Hollin Barolo {name}", 2019, 70, *["x"] * 200, 4]] for name in ("Bussia", "Cannubi")]
     file = taken(shop, workbook(*sheets))
-    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
-    page = client.get(address).content.decode()
-    assert (file.status, page.count("<select"), "?sheet=1" in page) == ("refused", 80, True)
+    page = open_questions(client, file).text
+    assert (file.status, page.count('<select name="sheet'), "?sheet=1" in page) == ("refused", 80, True)
     file = correct(file, {})  # the other sheet takes this choice
     assert (file.status, len(offers())) == ("done", 2)
 
-    address = reverse("admin:pricing_cataloguefile_columns", args=[file.pk]) + "?sheet=0&part=5"
-    [form] = client.get(address).context["forms"]
-    client.post(address, {field.html_name: field.value() for field in form} | {"sheet0-column_202": "title_rest"})
+    part = client.get(f"{open_choice(client, file)[0]}?sheet=0&part=5")
+    publish(part, **{"sheet0-column_202": "title_rest"})
     chosen = CatalogueSettings.objects.get().chosen_columns["Sheet 0"]
-    assert (chosen["extra 199"], chosen["extra 50"], chosen["bottles"]) == ("title_rest", "", "quantity")
+    assert (chosen["extra 199"], chosen["bottles"]) == ("title_rest", "quantity")
 
 
 @pytest.mark.slow

@@ -8,12 +8,13 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing.catalogues.reports import report
-from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND, COLUMNS_CHANGED_MEANWHILE
+from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND
+from pricing.merchants import labels
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Wine
-from tests.helpers.catalogues.columns import RIGHTS, open_choice
-from tests.helpers.catalogues.importing import csv, go_on, prices, shelf, taken
+from tests.helpers.catalogues.columns import RIGHTS, open_choice, open_questions, publish_choice
+from tests.helpers.catalogues.importing import csv, go_on, prices, received, shelf, taken
 from tests.helpers.catalogues.reading import workbook
-from tests.helpers.pages.forms import find_form, open_form
+from tests.helpers.catalogues.uploading import import_queued, press, publish, reload
 from tests.helpers.pricing.admin import staff
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -32,17 +33,19 @@ def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant
     assert file.error.startswith("Is “Price USD” the price of one bottle, or of all bottles in “Bottles per case”?")
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    assert address in client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk])).content.decode()
-    assert list(guess.values()) == ["title", "vintage", "size", "pack", "price"]
+    report_page = client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk]))
+    assert reverse("list-answers", args=[file.pk]) in report_page.text
+    assert list(guess.values()) == ["included", "title", "vintage", "size", "pack", "price"]
     wrong = client.post(address, guess | {"sheet0-column_4": "size"}).content.decode()
     assert "Choose the column with the price." in wrong
     assert "Choose “Bottle size” for only one column." in wrong
-    client.post(address, guess | {"sheet0-column_4": "bottle_price"})
+    publish_choice(client, address, guess | {"sheet0-column_4": "bottle_price"})
     assert go_on(CatalogueFile.objects.latest("pk")).status == "done"
     assert prices() == {"wn_1": "20.00"}
     assert "chosen_columns" not in taken(merchant, unclear(21), hours=24).settings.file
     assert prices() == {"wn_1": "21.00"}
-    client.post(address, guess | {"sheet0-unit": "case"})  # an older file's page corrects the newest list
+    # An older file's page corrects the newest list.
+    publish_choice(client, address, guess | {"sheet0-unit": "case", "since": "start"})
     go_on(CatalogueFile.objects.latest("pk"), hours=24)
     assert list(AnyOffer.objects.filter(withdrawn_at=None).values_list("case_price", flat=True)) == [21]
 
@@ -55,7 +58,7 @@ def test_a_choice_corrects_an_imported_file_and_the_setting_that_caused_it(clien
     assert prices() == {"wn_1": "15.00"}
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    client.post(address, guess | {"sheet0-column_4": "", "sheet0-column_5": "price"})
+    publish_choice(client, address, guess | {"sheet0-column_4": "", "sheet0-column_5": "price"})
     go_on(CatalogueFile.objects.latest("pk"))
     assert prices() == {"wn_1": "20.00"}
     assert CatalogueSettings.objects.get().columns == {"source_id": "Nr"}
@@ -65,7 +68,8 @@ def test_a_choice_corrects_an_imported_file_and_the_setting_that_caused_it(clien
 def test_choosing_needs_the_right_to_change_settings(client, merchant):
     file = taken(merchant, unclear(20))
     staff(client, *RIGHTS[:2])
-    assert client.post(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])).status_code == 403
+    assert open_questions(client, file).status_code == 403
+    assert CatalogueFile.objects.count() == 1
 
 
 @pytest.mark.expensive
@@ -148,14 +152,12 @@ def test_a_column_in_question_has_no_guess_selected_and_has_to_be_answered(clien
     shelf(1)
     file = taken(merchant, csv("Cuvée 1,2019,15,20", head="Wine,Vintage,Trade price USD,Shop price USD"))
     staff(client, *RIGHTS)
-    page = client.get(reverse("admin:pricing_cataloguefile_columns", args=[file.pk]))
-    assert "Examples of what this choice would publish" not in page.text
-    form = find_form(page, "Save columns")
-    assert form.send(client).text.count(CHOOSE_KIND) == 2
-    assert CatalogueFile.objects.count() == 1
+    page = open_questions(client, file)
+    assert ("$15.00" in page.text, "$20.00" in page.text) == (False, False)
+    assert press(page, "Show offers", act="publish", tax="included").text.count(CHOOSE_KIND) == 2
+    assert CatalogueFile.objects.latest("pk").is_draft
 
-    form.send(client, **{"sheet0-column_2": "", "sheet0-column_3": "price"})
-    go_on(CatalogueFile.objects.latest("pk"))
+    publish(page, tax="included", **{"sheet0-column_2": "", "sheet0-column_3": "price"})
     assert prices() == {"wn_1": "20.00"}
 
 
@@ -165,66 +167,70 @@ def test_a_sheet_in_question_is_neither_imported_nor_left_out_without_an_answer(
     head = ["Wine", "Vintage", "Price USD"]
     file = taken(merchant, workbook([head, ["Cuvée 1", 2019, 20]], [head, ["Cuvée 1", 2019, 15]]))
     staff(client, *RIGHTS)
-    form = find_form(client.get(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])), "Save columns")
-    assert CHOOSE_ANSWER in form.send(client).text
-    assert CatalogueFile.objects.count() == 1
+    page = open_questions(client, file)
+    assert CHOOSE_ANSWER in press(page, "Show offers", act="publish", tax="included").text
+    assert CatalogueFile.objects.latest("pk").is_draft
 
-    form.send(client, **{"sheet1-verdict": "no"})
-    go_on(CatalogueFile.objects.latest("pk"))
+    publish(page, tax="included", **{"sheet1-verdict": "no"})
     assert prices() == {"wn_1": "20.00"}
 
 
-def open_columns(client, file):
-    return open_form(client, reverse("admin:pricing_cataloguefile_columns", args=[file.pk]), "Save columns")
+def answer(page, unit):
+    return press(page, "Show offers", tax="included", **{"sheet0-unit": unit})
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_imported", [True, False], ids=["imported again", "waiting for a worker"])
-def test_a_stale_page_saves_nothing_and_shows_the_current_answers(client, merchant, is_imported):
+def test_a_stale_page_saves_nothing_and_says_that_it_would_replace_answers(client, merchant, is_imported):
     shelf(1)
     file = taken(merchant, unclear(120))
     staff(client, *RIGHTS)
-    stale = open_columns(client, file)
-    open_columns(client, file).send(client, **{"sheet0-unit": "case"})
+    stale = open_questions(client, file)
+    press(answer(open_questions(client, file), "case"), "Publish prices")
     if is_imported:
-        go_on(CatalogueFile.objects.latest("pk"))
+        import_queued()
     saved = CatalogueSettings.objects.values().get()
 
-    page = stale.send(client, follow=True, **{"sheet0-unit": "bottle"})
-    assert (CatalogueSettings.objects.values().get(), CatalogueFile.objects.count()) == (saved, 2)
-    assert COLUMNS_CHANGED_MEANWHILE in page.text
-    assert page.context["forms"][0]["unit"].value() == "case"
+    page = answer(stale, "bottle")
+    assert CatalogueSettings.objects.values().get() == saved
+    assert labels.REPLACES_ANSWERS in page.text
 
-    find_form(page, "Save columns").send(client, **{"sheet0-unit": "bottle"})
-    go_on(CatalogueFile.objects.latest("pk"))
+    publish(page)
     assert prices() == {"wn_1": "120.00"}
 
 
 @pytest.mark.slow
-def test_showing_the_offers_leaves_a_stale_page_stale(client, merchant):
+def test_a_stale_page_may_send_the_answers_that_are_already_saved(client, merchant):
     file = taken(merchant, unclear(120))
     staff(client, *RIGHTS)
-    stale = open_columns(client, file)
-    open_columns(client, file).send(client, **{"sheet0-unit": "case"})
-    shown = stale.send(client, show="Show offers", **{"sheet0-unit": "bottle"})
-    assert COLUMNS_CHANGED_MEANWHILE in find_form(shown, "Save columns").send(client, follow=True).text
+    stale = open_questions(client, file)
+    publish(answer(open_questions(client, file), "case"))
+    assert labels.UNCHANGED in answer(stale, "case").text
 
 
 @pytest.mark.slow
-def test_a_stale_page_may_save_the_answers_that_are_already_saved(client, merchant):
-    file = taken(merchant, unclear(120))
+@pytest.mark.parametrize("is_imported", [True, False], ids=["imported", "waiting for a worker"])
+def test_answers_move_to_a_list_that_arrives_while_the_operator_gives_them(client, merchant, is_imported):
+    shelf(2)
+    data = csv("Cuvée 1,2019,75cl,6,120", "Cuvée 2,2019,75cl,1,30", head="Wine,Vintage,Size,Pack,Price USD")
     staff(client, *RIGHTS)
-    for form in (open_columns(client, file), open_columns(client, file)):
-        page = form.send(client, follow=True, **{"sheet0-unit": "case"})
-        assert "The columns were saved" in page.text
+    preview = answer(open_questions(client, taken(merchant, data)), "case")
+    received(merchant, data.replace(b"120", b"126"), hours=1, send=True)
+    if is_imported:
+        import_queued()
+
+    page = press(preview, "Publish prices")
+    assert labels.MOVED_TO_NEWER_LIST in page.text
+    publish(page)
+    assert list(AnyOffer.objects.exclude(terms="").values_list("case_price", flat=True)) == [126]
 
 
 @pytest.mark.slow
-def test_the_report_says_when_no_worker_imports_the_list_with_the_saved_columns(client, merchant):
+def test_the_page_says_when_no_worker_imports_the_list_with_the_saved_columns(client, merchant):
     shelf(1)
     file = taken(merchant, unclear(120))
     staff(client, *RIGHTS)
-    waiting = open_columns(client, file).send(client, follow=True, **{"sheet0-unit": "case"})
+    waiting = press(answer(open_questions(client, file), "case"), "Publish prices")
     assert "No worker is running" in waiting.text
     go_on(CatalogueFile.objects.latest("pk"))
-    assert "No worker is running" not in client.get(waiting.request["PATH_INFO"]).text
+    assert "No worker is running" not in reload(waiting).text

@@ -1,4 +1,4 @@
-"""“Choose columns”, the dry run and the report show a few offers that a list gives."""
+"""The preview, the dry run and the report show a few offers that a list gives."""
 
 from io import StringIO
 
@@ -7,11 +7,11 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 
 from pricing import labels
-from pricing.catalogues.answers import column_choices
 from pricing.catalogues.readers.report import examples
 from pricing.catalogues.reports import report
+from pricing.merchants import labels as merchant_labels
 from pricing.models import AnyOffer, CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
-from tests.helpers.catalogues.columns import RIGHTS, open_choice, table
+from tests.helpers.catalogues.columns import RIGHTS, open_choice, open_questions, publish_choice, table
 from tests.helpers.catalogues.importing import csv, go_on, taken
 from tests.helpers.catalogues.reading import take
 from tests.helpers.pricing.admin import staff
@@ -30,7 +30,7 @@ def shop():
 
 
 def shown_offers(response):
-    [form] = response.context["forms"]
+    [form] = response.context["forms"].sheets
     return [(offer.wine, offer.vintage, offer.size.replace("\xa0", " "), offer.price) for offer in form.result.examples]
 
 
@@ -125,7 +125,7 @@ def test_an_operator_sees_what_each_choice_would_publish_and_the_report_agrees(c
     file = taken(shop, CASES)
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    proposed = client.post(address, guess | {"sheet0-unit": "case", "show": "Show offers"})
+    proposed = client.post(address, guess | {"sheet0-unit": "case"}, follow=True)
     assert shown_offers(proposed) == [
         ("Hollin Barolo (OWC 6)", "2019", "6 × 75 cl", "$12.00"),
         ("Marten Rioja", "2018", "1.5 l", "$30.00"),
@@ -135,19 +135,19 @@ def test_an_operator_sees_what_each_choice_would_publish_and_the_report_agrees(c
     assert "Unused columns with amounts: “Special Offer” (25.00)" in proposed.text
 
     per_bottle = guess | {"sheet0-column_3": "bottle_price"}
-    tried = client.post(address, per_bottle | {"show": "Show offers"})
+    tried = client.post(address, per_bottle, follow=True)
     assert [offer[2:] for offer in shown_offers(tried)] == [
         ("75 cl", "$72.00"),
         ("1.5 l", "$30.00"),
         ("75 cl", "$45.00"),
     ]
-    assert (CatalogueFile.objects.count(), CatalogueSettings.objects.get().chosen_columns) == (1, {})
+    assert (AnyOffer.objects.count(), CatalogueSettings.objects.get().chosen_columns) == (0, {})
 
-    client.post(address, per_bottle)
+    publish_choice(client, address, per_bottle)
     imported = go_on(CatalogueFile.objects.latest("pk"))
     assert sorted(AnyOffer.objects.values_list("price_usd", flat=True)) == [30, 45, 72]
     page = client.get(reverse("admin:pricing_cataloguefile_change", args=[imported.pk]))
-    assert page.context["sheets"][0].examples == tried.context["forms"][0].result.examples
+    assert page.context["sheets"][0].examples == tried.context["forms"].sheets[0].result.examples
     assert "$72.00" in page.text
 
 
@@ -159,25 +159,24 @@ def test_an_operator_sees_that_a_price_per_bottle_would_be_that_of_a_case(client
     file = taken(shop, csv(*rows, head="Wine,Vintage,Fmt,Price"))
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    tried = client.post(address, guess | {"sheet0-unit": "case", "show": "Show offers"})
+    tried = client.post(address, guess | {"sheet0-unit": "case"}, follow=True)
     assert ("Marten Rioja", "2016", "6 × 75 cl", "$30.00") in shown_offers(tried)
 
-    tried = client.post(address, guess | {"sheet0-column_3": "bottle_price", "show": "Show offers"})
+    tried = client.post(address, guess | {"sheet0-column_3": "bottle_price"}, follow=True)
     assert ("Marten Rioja", "2016", "75 cl", "$180.00") in shown_offers(tried)
     assert "The row names a case: “OWC6”." in tried.text
 
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_the_page_says_why_it_shows_no_offers(client, shop, monkeypatch):
+def test_the_page_says_why_it_shows_no_offers(client, shop):
     file = taken(shop, CASES)
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    assert labels.COLUMNS_NOT_SHOWN in client.post(address, guess | {"sheet0-column_3": "", "show": "1"}).text
-    monkeypatch.setattr(column_choices, "MAX_TRIAL_SECONDS", -1)
-    assert labels.TRIAL_TOO_LONG in client.get(address).text
+    assert "Choose the column with the price." in client.post(address, guess | {"sheet0-column_3": ""}).text
+    CatalogueFile.objects.exclude(pk=file.pk).delete()
     CataloguePiece.objects.all().delete()
-    assert labels.TRIAL_FILE_GONE in client.get(address).text
+    assert merchant_labels.CONTENT_GONE.format(shop=shop.name) in open_questions(client, file).text
 
 
 @pytest.mark.slow
@@ -205,7 +204,7 @@ def test_the_report_names_the_few_cases_of_a_long_list_and_an_answer_gives_them_
 
     staff(client, *RIGHTS)
     address, guess = open_choice(client, file)
-    client.post(address, guess | {"sheet0-unit": "case"})
+    publish_choice(client, address, guess | {"sheet0-unit": "case"})
     [sheet] = report.as_json(go_on(CatalogueFile.objects.latest("pk")))["sheets"]
     assert sheet["notes"] == [labels.CASE_ROWS.format(count=1)]
     assert sheet["examples"][-2] == {

@@ -325,7 +325,7 @@ def test_a_workbook_can_be_uploaded_and_imported_by_command(client, merchant, ke
 def test_the_command_counts_a_single_row_in_the_singular(merchant, stock):
     shelf(1)
     stock.write_bytes(csv(row(1)))
-    assert "1 row read\n        1 new listing\n" in run("mch_082", stock, "--dry-run")
+    assert "1 row in the list\n        1 offer: " in run("mch_082", stock, "--dry-run")
     assert "1 row read\n" in run("mch_082", stock)
 
 

@@ -9,12 +9,11 @@ from django.db.models import F
 from django.utils import timezone
 
 from jobs.testing import run_job, run_pending
-from pricing import labels as pricing_labels
 from pricing.catalogues.importing import importer
 from pricing.merchants import labels
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, HeldPrice, Merchant, PriceHistory, Wine
 from tests.helpers import cast
-from tests.helpers.catalogues.columns import open_choice
+from tests.helpers.catalogues.columns import open_choice, publish_choice
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.uploading import (
     IN_EUROS_WITH_TAX,
@@ -207,28 +206,28 @@ def test_a_preview_is_not_published_after_a_newer_list(operator, shop):
     ids=["waiting", "running", "imported"],
 )
 @pytest.mark.parametrize(("first", "second", "price"), [(CASE, BOTTLE, "120.00"), (BOTTLE, CASE, "20.00")])
-def test_in_the_admin_a_second_answer_from_the_first_page_counts(operator, shop, progress, first, second, price):
+def test_for_a_sent_list_a_second_answer_from_the_first_page_counts(operator, shop, progress, first, second, price):
     address, guess = open_choice(operator, taken(shop, CASE_OF_SIX))
-    operator.post(address, guess | first)
+    publish_choice(operator, address, guess | first)
     progress(CatalogueFile.objects.latest("pk"))
-    assert "is being imported with them" in operator.post(address, guess | second, follow=True).text
+    publish_choice(operator, address, guess | second)
     import_queued()
     assert offers() == [f"{price} USD included"]
 
 
-def test_in_the_admin_the_answer_about_cases_stays_if_a_column_is_still_open(operator, shop):
+def test_the_answer_about_cases_stays_if_a_column_is_still_open(operator, shop):
     rivals = csv("Hollin Barolo 2019,6,240,300", head="Wine,Pack,Trade price,Shop price")
     address, columns = open_choice(operator, taken(shop, rivals))
     page = operator.post(address, columns | CASE | {"sheet0-column_3": "?"})
-    assert pricing_labels.COLUMNS_NOT_SAVED in page.text
+    assert labels.ANSWERS_MISSING in page.text
     assert re.search(r'name="sheet0-unit" value="case"[^>]*checked', page.text)
 
 
-def test_in_the_admin_saving_without_an_answer_after_back_claims_nothing_false(operator, shop):
+def test_sending_the_first_page_again_without_an_answer_keeps_the_answer(operator, shop):
     address, guess = open_choice(operator, taken(shop, CASE_OF_SIX))
-    operator.post(address, guess | CASE)
+    publish_choice(operator, address, guess | CASE)
     import_queued()
-    assert find_form(operator.get(address, follow=True), "Save columns").values["sheet0-unit"] == ["case"]
-    assert pricing_labels.UNIT_NOT_CHOSEN not in operator.post(address, guess, follow=True).text
+    assert find_form(operator.get(address, follow=True), "Show offers").values["sheet0-unit"] == ["case"]
+    assert labels.UNCHANGED in operator.post(address, guess, follow=True).text
     import_queued()
     assert offers() == ["20.00 USD included"]

@@ -25,7 +25,7 @@ from pricing.models import (
     Wine,
 )
 from tests.helpers import cast
-from tests.helpers.catalogues.columns import open_choice
+from tests.helpers.catalogues.columns import open_choice, publish_choice
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.uploading import import_queued, offers, press, publish, sign_in, upload
 from tests.helpers.catalogues.watched_lists import subjects
@@ -129,14 +129,14 @@ def test_the_catalogue_settings_ask_too(operator, shop, two_lists, since, curren
     assert history() == {"15 EUR", *(f"{price} {currency}" for price in (14, 60, 9, 12, 66))}
 
 
-def test_choosing_another_column_in_the_admin_asks_too(operator, shop):
+def test_choosing_another_column_of_a_sent_list_asks_too(operator, shop):
     how = {"head": "Wine,Price A,Price B", "chosen_columns": {"": {"price a": "price", "price b": ""}}}
     send(shop, f"{BAROLO},60,70", days_ago=3, **how)
     last = send(shop, f"{BAROLO},61,71", days_ago=2, **how)
     address, columns = open_choice(operator, last)
     columns |= {"sheet0-column_1": "", "sheet0-column_2": "price"}
-    assert labels.SINCE_WHEN in operator.post(address, columns).text
-    operator.post(address, columns | {"since": last.pk})
+    assert labels.SINCE_WHEN in operator.post(address, columns, follow=True).text
+    publish_choice(operator, address, columns | {"since": last.pk})
     assert history() == {"60 GBP", "71 GBP"}
 
 
@@ -152,7 +152,7 @@ def test_an_earlier_vintage_under_the_same_id_keeps_its_true_price(operator, sho
     send(shop, "a,Hollin Barolo 2018,55,Red", days_ago=3, **how)
     last = send(shop, f"a,{BAROLO},60,Red", days_ago=2, **how)
     address, columns = open_choice(operator, last)
-    operator.post(address, columns | {"sheet0-column_3": "category"})
+    publish_choice(operator, address, columns | {"sheet0-column_3": "category"})
     assert (history(), RemovedPrice.objects.count()) == ({"55 GBP", "60 GBP"}, 0)
 
 

@@ -5,8 +5,10 @@ from django.utils import timezone
 
 from pricing import labels as pricing_labels
 from pricing.listings import services
-from pricing.merchants import labels
+from pricing.merchants import labels as merchant_labels
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, Wine
+from pricing.previews import labels
+from tests.helpers.catalogues.columns import open_questions
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.reading import workbook
 from tests.helpers.catalogues.uploading import offers, press, publish, reload, sign_in, upload
@@ -39,7 +41,7 @@ def explain(page, **answers):
 
 
 def set_aside(preview):
-    return {each["reason"]: each["names"] for each in preview.context["result"].without_offer}
+    return {each["reason"]: each["names"] for each in preview.context["found"].counts.without_offer}
 
 
 def reasons(page):
@@ -75,13 +77,13 @@ def test_the_words_need_no_answer_if_their_column_is_not_used(operator):
     assert amounts() == [9, 14, 15, 60]
 
 
-def test_the_words_of_a_sent_list_are_answered_in_the_admin(client):
+def test_the_words_of_a_sent_list_are_answered_on_the_same_page(client):
     file = taken(Merchant.objects.create(pk="mch_1", name="Cave Essai"), STOCK)
     assert amounts() == [15]
     operator = sign_in(client, "view_cataloguefile", "change_cataloguefile")
-    page = operator.get(f"/admin/pricing/cataloguefile/{file.pk}/columns/")
-    fields = [name for name in find_form(page, "Save columns").values if "stock_" in name]
-    press(page, "Save columns", **dict.fromkeys(fields, "in"))
+    page = open_questions(operator, file)
+    fields = [name for name in find_form(page, "Show offers").values if "stock_" in name]
+    publish(page, **dict.fromkeys(fields, "in"))
     assert CatalogueSettings.objects.get().sheet_answers[""]["stock_words"] == {"ok": "in", "afloat": "in"}
 
 
@@ -163,7 +165,7 @@ def test_one_answer_makes_wines_of_the_rows_of_all_lists_but_not_of_gin(operator
 
 
 def test_the_preview_takes_that_answer_too_and_a_list_of_clear_wines_is_not_asked(operator):
-    assert labels.ONLY_WINES not in upload(operator, STOCK).text
+    assert merchant_labels.ONLY_WINES not in upload(operator, STOCK).text
     publish(upload(operator, BLENDS), has_only_wines="on")
     assert amounts() == [21, 30, 48]
 

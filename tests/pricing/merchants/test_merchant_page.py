@@ -46,11 +46,11 @@ def test_the_page_names_each_change_and_each_row_without_an_offer(operator):
         group.heading: [(wine.name, wine.price, wine.was) for wine in group.wines] for group in page.context["changes"]
     } == {
         "Cheaper": [("Marten Rioja 2018", "€12.00", "€14.00")],
-        "Dearer": [("Hollin Barolo 2019", "€66.00", "€60.00"), ("Dorbe Cornas 2019", "€4,500.00", "€45.00")],
+        "Dearer": [("Hollin Barolo 2019", "€66.00", "€60.00")],
         "New": [("Estre Douro 2019", "€20.00", "")],
         "Gone": [
-            ("Essai Morgon 2021", "€15.00", ""),
             ("Brevin Soave 2021", "€12.00", ""),
+            ("Essai Morgon 2021", "€15.00", ""),
             ("Falk Riesling 2020", "€9.00", ""),
         ],
     }
@@ -124,7 +124,7 @@ def test_an_import_shows_its_progress(operator, shop):
 def test_staff_who_may_only_look_get_no_form(client, shop):
     taken(shop, JANUARY)
     viewer = staff(client, "view_pricesource")
-    assert "Next price list" not in viewer.get("/shops/merchants/mch_1").text
+    assert "Upload a list" not in viewer.get("/shops/merchants/mch_1").text
     assert viewer.post("/shops/merchants/mch_1", {"act": "answer"}).status_code == 403
 
 

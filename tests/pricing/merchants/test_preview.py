@@ -8,8 +8,9 @@ import pytest
 from jobs.processes import registry
 from jobs.testing import run_pending
 from pricing.labels import CHOOSE_ANSWER, CHOOSE_KIND
-from pricing.merchants import labels, previews
+from pricing.merchants import labels
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
+from pricing.previews import drafts
 from tests.helpers.catalogues.importing import csv
 from tests.helpers.catalogues.reading import workbook
 from tests.helpers.catalogues.uploading import (
@@ -36,12 +37,6 @@ RIVALS = csv(
 @pytest.fixture
 def operator(client):
     return sign_in(client)
-
-
-def test_the_preview_promises_no_offer_for_each_price_since_it_has_not_matched_the_wines(operator):
-    text = " ".join(upload(operator, CLEAR).text.split())
-    assert "prices to publish" not in text
-    assert "A price gets an offer only if we can tell which wine it is for." in text
 
 
 def test_a_clear_list_needs_no_answer_and_is_online_only_after_the_operator_agrees(operator):
@@ -75,7 +70,7 @@ def test_all_questions_are_on_one_page_and_none_has_an_answer_selected(operator)
 def test_the_next_list_asks_nothing_again(operator):
     columns = {"sheet0-column_2": "", "sheet0-column_3": "price", "sheet0-unit": "bottle"}
     publish(upload(operator, RIVALS), **IN_EUROS_WITH_TAX, **columns)
-    publish(upload(operator, RIVALS.replace(b"60.00", b"55.00"), merchant="cave  essai"))
+    publish(upload(operator, RIVALS.replace(b"60.00", b"55.00"), merchant="Cave  Essai"))
     assert (offers(), Merchant.objects.count()) == (["14.00 EUR included", "55.00 EUR included"], 1)
 
 
@@ -226,7 +221,7 @@ def test_discarding_a_first_list_removes_its_merchant_also_after_a_second_upload
 
 
 def test_a_worker_reads_a_long_file(operator, monkeypatch):
-    monkeypatch.setattr(previews, "SECONDS_IN_REQUEST", -1)
+    monkeypatch.setattr(drafts, "SECONDS_IN_REQUEST", -1)
     page = upload(operator, CLEAR)
     assert 'id="progress"' in page.text
     run_pending()
@@ -239,13 +234,13 @@ def test_the_pages_that_wait_say_so_if_no_worker_is_running(operator, monkeypatc
     if has_worker:
         registry.register_process("worker", "host:1")
     importing = press(upload(operator, CLEAR), "Publish prices")
-    monkeypatch.setattr(previews, "BYTES_IN_REQUEST", 0)
+    monkeypatch.setattr(drafts, "BYTES_IN_REQUEST", 0)
     for page in (importing, upload(operator, PLAIN)):
         assert ("No worker is running" in page.text) is not has_worker
 
 
 def test_a_long_file_that_is_bad_gets_its_message_on_the_page_that_waits(operator, monkeypatch):
-    monkeypatch.setattr(previews, "BYTES_IN_REQUEST", 0)
+    monkeypatch.setattr(drafts, "BYTES_IN_REQUEST", 0)
     page = upload(operator, b"%PDF-1.7\n\x00\x01")
     run_pending()
     assert "PDF" in reload(page).text

@@ -4,7 +4,7 @@ import pytest
 
 from pricing.merchants import labels
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
-from tests.helpers.catalogues.columns import open_choice
+from tests.helpers.catalogues.columns import open_choice, publish_choice
 from tests.helpers.catalogues.importing import csv, taken
 from tests.helpers.catalogues.uploading import (
     IN_EUROS_WITH_TAX,
@@ -62,9 +62,10 @@ def test_a_stale_tab_says_that_its_answers_replace_those_of_another(operator, bu
 
 @pytest.mark.parametrize("is_reloaded", [True, False])
 def test_columns_that_were_chosen_later_replace_those_of_a_preview(operator, shop, is_reloaded):
-    address, guess = open_choice(operator, taken(shop, CASE_OF_SIX))
+    file = taken(shop, CASE_OF_SIX)
     preview = press(upload(operator, CASE_OF_SIX.replace(b"120", b"126")), "Show offers", **BOTTLE)
-    operator.post(address, guess | CASE)
+    address, guess = open_choice(operator, file)
+    publish_choice(operator, address, guess | CASE)
     import_queued()
 
     page = reload(preview) if is_reloaded else press(preview, "Publish prices")
