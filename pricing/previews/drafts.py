@@ -34,7 +34,7 @@ from pricing.previews import labels, reading
 from pricing.previews.reading import ListPreview, Progress
 
 SECONDS_IN_REQUEST = 3  # a worker reads a file that takes longer
-BYTES_IN_REQUEST = 1 << 20
+BYTES_IN_REQUEST = 100_000  # and a longer one from the start, so that no reading is thrown away
 TIME_LIMIT = timedelta(hours=1)  # for CATALOGUE_MAX_ROWS on a slow host
 # Add `has_only_wines` after 0.16.0: 0.15.0 cannot open a draft that has saved it.
 ANSWER_FIELDS = (*CHOICE_FIELDS, "currency", "tax", "decimal_sign", "short_files")  # of CatalogueSettings

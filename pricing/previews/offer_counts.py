@@ -14,6 +14,7 @@ from typing import Any
 from django.db.models import Q
 
 from pricing import labels as pricing_labels
+from pricing.catalogues.importing import diff
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, name_row, read_row_name
 from pricing.catalogues.reports import changes
 from pricing.catalogues.rows import example_offers
@@ -58,7 +59,7 @@ class OfferCounts:
 
 
 class OfferCounter:
-    """Takes a list's rows in their order. `unknown_lines` are those of the rows that may not be wines."""
+    """Takes a list's rows in their order. `refused_examples` says by line why an example of a sheet gets no offer."""
 
     def __init__(
         self, file: CatalogueFile, reader: CatalogueReader, interpreter: RowInterpreter, source_ids: set[str]
@@ -68,6 +69,7 @@ class OfferCounter:
         self._source_ids = {self._full_ids.get(source_id, source_id) for source_id in source_ids}
         self._listed = Listing.objects.filter(merchant=file.merchant_id, in_file=True).order_by()
         self._is_first = not self._listed.exists()
+        self._listed_before = {} if self._is_first else changes.read_listings(file.merchant_id, changes.WAS_LISTED)
         self._step = reader.rows // SAMPLE_ROWS if self._is_first and reader.rows > LONGEST_COUNTED else 1
         self._example_lines = {
             sheet["lines_before"] + example["line"] for sheet in file.sheets or () for example in sheet["examples"]
@@ -81,16 +83,18 @@ class OfferCounter:
         self._reasons: dict[str, dict[str, Any]] = {}
         self._on_sale: list[changes.OnSale] = []
         self._offers: set[tuple[str, str]] = set()
-        self._titles: set[str] = set()
+        self._unchanged_ids: set[str] = set()
+        self._titles: set[str] = set()  # of the other rows
         self._by_id: Counter[str] = Counter()
         self._examples: list[dict[str, str]] = []
-        self.unknown_lines: set[int] = set()
+        self.refused_examples: dict[int, str] = {}
 
     def add(self, rows: Sequence[RawRow]) -> None:
         sampled = {row.line for row in rows[-self._seen % self._step :: self._step]}
         self._seen += len(rows)
         wanted = [row for row in rows if row.line in sampled or row.line in self._example_lines]
         wanted = [row._replace(source_id=self._full_ids.get(row.source_id, row.source_id)) for row in wanted]
+        wanted = self._count_unchanged(wanted)
         readings = [self._interpreter.read(row, self._file.as_of) for row in wanted]
         prices = [read for read in readings if isinstance(read, ListedPrice)]
         by_id = {row.source_id: row for row in wanted}
@@ -100,34 +104,46 @@ class OfferCounter:
         for row, read in zip(wanted, readings, strict=True):
             listing = None if isinstance(read, RejectedRow) else next(tried)
             reason = labels.reword(_find_reason(read, listing))
-            if reason == labels.NO_SIGN_OF_WINE:
-                self.unknown_lines.add(row.line)
+            if reason and row.line in self._example_lines:
+                self.refused_examples[row.line] = reason
             if row.line in sampled:
                 self._count(row, listing, reason)
+
+    def _count_unchanged(self, rows: list[RawRow]) -> list[RawRow]:
+        """Counts the rows whose listings stay on sale as they are, which the import skips too. Returns the others."""
+        if not self._listed_before:
+            return rows
+        same = diff.find_same(rows, merchant_id=self._file.merchant_id, reading=self._interpreter.fingerprint())
+        others = []
+        for row in rows:
+            if row.source_id in same and (listing := self._listed_before.get(row.source_id)):
+                self._counted += 1
+                self._by_id["same"] += 1
+                self._unchanged_ids.add(row.source_id)
+                self._add_offer(listing, row)
+            else:
+                others.append(row)
+        return others
 
     def _count(self, row: RawRow, tried: TriedListing | None, reason: str) -> None:
         self._counted += 1
         self._by_id[_compare_by_id(tried)] += 1
         if tried:
             self._titles.add(tried.listing.title.casefold())
-        if tried and not reason:
-            reason = self._add_offer(tried.listing)
         if reason:
             self._count_reason(reason, row)
+        elif tried:
+            self._add_offer(_describe(tried.listing), row)
 
-    def _add_offer(self, listing: Listing) -> str:
-        """Returns why the listing adds no further offer, or ""."""
-        assert listing.wine_id is not None
-        assert listing.price is not None
-        name = changes.name_listing(*(getattr(listing, name) for name in changes.NAME_FIELDS))
-        self._on_sale.append(changes.OnSale(name, listing.wine_id, listing.terms, listing.price, listing.currency))
+    def _add_offer(self, listing: changes.OnSale, row: RawRow) -> None:
+        self._on_sale.append(listing)
         if (listing.wine_id, listing.terms) in self._offers:
-            return labels.REPEATED
+            self._count_reason(labels.REPEATED, row)
+            return
         self._offers.add((listing.wine_id, listing.terms))
         if len(self._examples) < MAX_EXAMPLES:
             price = format_money(listing.price, listing.currency) if listing.currency else str(listing.price)
-            self._examples.append({"name": name, "price": price})
-        return ""
+            self._examples.append({"name": listing.name, "price": price})
 
     def _count_reason(self, reason: str, row: RawRow) -> None:
         is_set_aside = reason in REASONS_TO_SET_ASIDE
@@ -176,7 +192,7 @@ class OfferCounter:
                 absent.add(source_id)
             if not is_same_file:
                 counts.listed += 1
-                counts.kept += title.casefold() in self._titles
+                counts.kept += source_id in self._unchanged_ids or title.casefold() in self._titles
         counts.by_id["absent"] = len(absent)
         if file.is_copy:
             return
@@ -188,7 +204,7 @@ class OfferCounter:
         staying = changes.read_listings(file.merchant_id, changes.IS_ON_SALE & may_stay)
         after = [*self._on_sale, *(each for source_id, each in staying.items() if source_id not in self._source_ids)]
         counts.changes = {}
-        changes.compare(counts.changes, changes.read_listings(file.merchant_id, changes.WAS_LISTED).values(), after)
+        changes.compare(counts.changes, self._listed_before.values(), after)
 
 
 def _find_ids_with_zeros(merchant_id: str, source_ids: set[str]) -> dict[str, str]:
@@ -200,6 +216,13 @@ def _find_ids_with_zeros(merchant_id: str, source_ids: set[str]) -> dict[str, st
     taken = set(listings.filter(source_id__any_of=list(with_zeros)))
     unique = {short: full[0] for short, full in with_zeros.items() if len(full) == 1 and short not in taken}
     return {short: full for short, full in unique.items() if full not in source_ids}
+
+
+def _describe(listing: Listing) -> changes.OnSale:
+    assert listing.wine_id is not None
+    assert listing.price is not None
+    name = changes.name_listing(*(getattr(listing, name) for name in changes.NAME_FIELDS))
+    return changes.OnSale(name, listing.wine_id, listing.terms, listing.price, listing.currency)
 
 
 def _find_reason(read: ListedPrice | RejectedRow, tried: TriedListing | None) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import marshal
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from tempfile import SpooledTemporaryFile
@@ -106,7 +106,7 @@ def _read(file: CatalogueFile, reader: CatalogueReader, progress: Progress, *, c
             progress(number * ROWS_AT_ONCE)
             counter.add(list(map(RawRow._make, marshal.loads(spool.read(size)))))  # noqa: S302  (we wrote it)
     found.counts = counter.finish()
-    _correct_examples(file.sheets, counter.unknown_lines)
+    _correct_examples(file.sheets, counter.refused_examples)
     return found
 
 
@@ -156,9 +156,9 @@ def _has_currency(row: RawRow, *, default: str) -> bool:
     return True
 
 
-def _correct_examples(sheets: list[dict[str, Any]], unknown_lines: set[int]) -> None:
-    """Takes the price from the examples that only the matcher has found to be no known wine."""
+def _correct_examples(sheets: list[dict[str, Any]], reasons: Mapping[int, str]) -> None:
+    """Takes the price from the examples of which only the matcher knows that they get no offer."""
     for sheet in sheets:
         for example in sheet["examples"]:
-            if sheet["lines_before"] + example["line"] in unknown_lines:
-                example |= {"bottle_price": None, "currency": None, "note": pricing_labels.MAYBE_NOT_A_WINE}
+            if example["bottle_price"] and (reason := reasons.get(sheet["lines_before"] + example["line"])):
+                example |= {"bottle_price": None, "currency": None, "note": reason}

@@ -69,7 +69,7 @@ def measure_list(site: MeasuredSite, rows: list[Row]) -> Seconds:
 def measure_previews(site: MeasuredSite, rows: list[Row]) -> Seconds:
     """In next month's list, a tenth of the prices is lower."""
     first = [{"id": str(n)} | {name: row[name] for name in ("name", "vintage", "price")} for n, row in enumerate(rows)]
-    seconds = site.measure("first-previews", site.write(first))
+    seconds = site.measure("first-previews", site.write(first)) | site.measure("bare-reading")
     second = [row if n % 10 else row | {"price": f"{float(row['price']) * 0.9:.2f}"} for n, row in enumerate(first)]
     return seconds | site.measure("next-preview", site.write(second))
 

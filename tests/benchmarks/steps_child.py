@@ -112,11 +112,13 @@ def preview_first_list(path: str) -> None:
         page = wait_for_preview(uploading.upload(client, data))
     with step("the preview with the answers"):
         page = wait_for_preview(uploading.press(page, "Show offers", currency="USD", tax="included"))
+    uploading.publish(page)
+
+
+def read_barely() -> None:
     file = CatalogueFile.objects.get()
-    file.settings = row_source.snapshot_settings(row_source.load_settings(file.merchant))
     with step("a bare reading"):
         assert sum(map(len, row_source.CatalogueReader(file).batches(1_000)))
-    uploading.publish(page)
 
 
 def preview_next_list(path: str) -> None:
@@ -157,6 +159,8 @@ def main(name: str, *arguments: str) -> None:
         send_forms()
     elif name == "first-previews":
         preview_first_list(*arguments)
+    elif name == "bare-reading":
+        read_barely()
     elif name == "next-preview":
         preview_next_list(*arguments)
     elif name == "import":

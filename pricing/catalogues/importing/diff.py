@@ -7,6 +7,7 @@ has changed meanwhile is never confirmed.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 from enum import StrEnum
 from typing import NamedTuple
@@ -14,6 +15,8 @@ from typing import NamedTuple
 from psycopg import sql
 
 from jobs.lib.database import fetch_tuples, fetch_value
+from jobs.messages import dumps
+from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.rows.staging import DETAILS_IN_FILES
 from pricing.constants import PRICE_CURRENCY
 from pricing.listings.state import BEFORE_PACK, RowDigests
@@ -141,6 +144,13 @@ SELECT count(*) FROM (SELECT s.source_id, {ROW_DIGESTS} FROM {{table}} s WHERE s
 JOIN pricing_listing l ON l.merchant_id = %(merchant)s AND l.source_id = s.source_id
 WHERE l.file_said = s.details AND l.file_asked = s.price_digest
 """  # noqa: S608
+FIND_SAME = f"""
+SELECT s.source_id FROM (
+    SELECT s.source_id, {ROW_DIGESTS}
+    FROM jsonb_to_recordset(%(rows)s::jsonb) AS s ({", ".join(f"{name} text" for name in RawRow._fields)})
+) s, LATERAL (SELECT * FROM pricing_listing WHERE merchant_id = %(merchant)s AND source_id = s.source_id LIMIT 1) l
+WHERE l.file_said = s.details AND l.file_asked = s.price_digest
+"""  # noqa: S608
 
 
 def compare(
@@ -172,3 +182,9 @@ def count_same(table: str, *, merchant_id: str, reading: int) -> int:
     """Counts the rows that the merchant's list has in just this way. Confirms nothing."""
     statement = sql.SQL(COUNT_SAME).format(table=sql.Identifier(table))  # type: ignore[arg-type]
     return int(fetch_value(statement, {"merchant": merchant_id, "reading": reading}))
+
+
+def find_same(rows: Sequence[RawRow], *, merchant_id: str, reading: int) -> set[str]:
+    """Returns the IDs of those rows, for a preview, which has no staging table."""
+    parameters = {"rows": dumps([row._asdict() for row in rows]), "merchant": merchant_id, "reading": reading}
+    return {source_id for (source_id,) in fetch_tuples(FIND_SAME, parameters)}
