@@ -26,6 +26,7 @@ REPEATED = "Another row has the same wine. The lower price counts."
 ROWS = "row{s} in the list"
 OFFERS = "offer{s}: {known:,} for wines in your catalogue, {new:,} for new wines"
 ESTIMATED = "These numbers are estimated from {sample:,} rows. After the import, you’ll see each row without an offer."
+READ_IN_CURRENCY = "Prices without a currency are read as {currency}."
 HEADINGS = {"cheaper": "Cheaper", "dearer": "Dearer", "new": "New", "gone": "Gone"}
 
 

@@ -22,6 +22,7 @@ from pricing.catalogues.readers.options import Format
 from pricing.catalogues.reports import report, sheet_summaries
 from pricing.catalogues.rows import row_source
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
+from pricing.previews import labels as preview_labels
 from pricing.previews import questions, reading
 from pricing.times import parse_time
 
@@ -147,10 +148,21 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         "offers": found.counts.offers,
         "sample": found.counts.sample,
     }
-    asked_by_sheets = questions.list_of_published(file)
-    notes = [question for question in open_questions if question not in asked_by_sheets]
+    notes = _list_notes(file, found, open_questions)
     return (
         as_json | {"notes": notes, "sheets": sheets},
         [labels.DRY_RUN, *found.as_lines(), *notes, *sheet_lines],
         False,
     )
+
+
+def _list_notes(file: CatalogueFile, found: reading.ListPreview, open_questions: list[str]) -> list[str]:
+    """Returns the questions that no sheet asks, and warnings about the whole file."""
+    asked_by_sheets = questions.list_of_published(file)
+    notes = [question for question in open_questions if question not in asked_by_sheets]
+    last_list_at = row_source.load_settings(file.merchant).as_of
+    if last_list_at and file.as_of < last_list_at:
+        notes.append(labels.FILE_LATE)
+    if found.needs_currency and (currency := file.read_with.file["currency"]):
+        notes.append(preview_labels.READ_IN_CURRENCY.format(currency=currency))
+    return notes

@@ -89,8 +89,14 @@ def questions():
 
 
 def answer(client, merchant, short_files):
-    staff(client, "change_cataloguesettings")
+    staff(client, "add_cataloguefile", "change_cataloguesettings")
     _, address = find_remedy(merchant.pk)
+    assert client.post(address, {"act": short_files}).status_code == 302
+
+
+def answer_in_admin(client, merchant, short_files):
+    staff(client, "change_cataloguesettings")
+    address = reverse("admin:pricing_cataloguesettings_change", args=[merchant.pk])
     form = {"unit": "currency", "absent": "lapse", "smallest_share": "66", "short_files": short_files}
     assert client.post(address, form).status_code == 302
 
@@ -336,7 +342,8 @@ def test_a_return_is_news_after_a_week_without_another_list(merchant, has_job_ru
 
 @pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
-def test_the_answer_parts_brings_the_offers_back_and_is_asked_once(send, client, merchant):
+@pytest.mark.parametrize("answer", [answer, answer_in_admin])
+def test_the_answer_parts_brings_the_offers_back_and_is_asked_once(send, client, merchant, answer):
     send(0, ALL)
     send(1, FOUR)
     assert "Offers that are unconfirmed until you answer: 6." in questions()[0]

@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.catalogues.importing import importer
+from pricing.labels import FILE_LATE
 from pricing.listings import services
 from pricing.models import AnyOffer, CatalogueFile, Listing, Merchant, Wine
 from pricing.previews import labels as preview_labels
@@ -150,6 +151,16 @@ def test_a_dry_run_has_the_numbers_of_the_preview(operator, dry_run):
     assert found.as_lines()[-4:] == ["Cheaper: 1", "Dearer: 1", "New: 1", "Gone: 1"]
     counts = {"read": 7, "offers": 6, "new": 2, "asked_anew": 2, "same": 3, "unread": 0, "absent": 1}
     assert counts.items() <= dry_run(data, "--json").items()
+
+
+def test_a_dry_run_warns_of_an_assumed_currency_and_of_an_older_list(shop, dry_run):
+    data = csv("Marten Rioja 2018,14", head="Wine,Price")
+    taken(shop, data, currency="GBP")
+    assert dry_run(data, "--json", "--as-of", "2020-01-01T00:00:00Z")["notes"] == [
+        preview_labels.QUESTIONS["tax"],
+        FILE_LATE,
+        "Prices without a currency are read as GBP.",
+    ]
 
 
 @pytest.mark.parametrize(
