@@ -107,6 +107,14 @@ def test_of_a_repeated_wine_only_the_lowest_price_counts(operator):
     assert publish_as_shown(preview) == {"Dearer": [("Marten Rioja 2018", "€15.00", "€14.00")]}
 
 
+def test_wines_with_one_name_and_far_apart_prices_are_counted_apart(operator):
+    publish(upload(operator, numbered(*STAYING, "Château Bellevue 2019,120")))
+    namesakes = [f"Château Bellevue 2019,{price}" for price in (120, 12, 1500)]
+    preview = upload(operator, numbered(*STAYING, *namesakes))
+    assert preview.context["found"].counts.for_new_wines == 2
+    assert {kind: len(wines) for kind, wines in publish_as_shown(preview).items()} == {"New": 2}
+
+
 @pytest.mark.parametrize("digits", [3, 1], ids=["same IDs", "IDs without their leading zeros"])
 def test_rows_that_an_operator_has_matched_or_set_aside_stay_so(operator, digits):
     page = publish(upload(operator, numbered(*STAYING, "Corte,30", "Icono,48", digits=3)))
