@@ -49,7 +49,8 @@ def list_changes(noted: changes.Changes | None) -> list[ChangeGroup]:
     groups = []
     for kind, heading in labels.HEADINGS.items():
         if stored := (noted or {}).get(kind):
-            groups.append(ChangeGroup(heading, stored["count"], sorted(map(_show_change, stored["wines"]))))
+            wines = sorted(stored["wines"], key=lambda wine: (wine["name"], Decimal(wine["price"])))
+            groups.append(ChangeGroup(heading, stored["count"], list(map(_show_change, wines))))
     return groups
 
 
