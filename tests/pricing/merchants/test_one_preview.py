@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from pricing.catalogues.importing import importer
+from pricing.labels import FILE_LATE
 from pricing.listings import services
 from pricing.models import AnyOffer, CatalogueFile, Listing, Merchant, Wine
 from pricing.previews import labels as preview_labels
@@ -106,6 +107,14 @@ def test_of_a_repeated_wine_only_the_lowest_price_counts(operator):
     assert publish_as_shown(preview) == {"Dearer": [("Marten Rioja 2018", "€15.00", "€14.00")]}
 
 
+def test_wines_with_one_name_and_far_apart_prices_are_counted_apart(operator):
+    publish(upload(operator, numbered(*STAYING, "Château Bellevue 2019,120")))
+    namesakes = [f"Château Bellevue 2019,{price}" for price in (120, 12, 1500)]
+    preview = upload(operator, numbered(*STAYING, *namesakes))
+    assert preview.context["found"].counts.for_new_wines == 2
+    assert {kind: len(wines) for kind, wines in publish_as_shown(preview).items()} == {"New": 2}
+
+
 @pytest.mark.parametrize("digits", [3, 1], ids=["same IDs", "IDs without their leading zeros"])
 def test_rows_that_an_operator_has_matched_or_set_aside_stay_so(operator, digits):
     page = publish(upload(operator, numbered(*STAYING, "Corte,30", "Icono,48", digits=3)))
@@ -150,6 +159,16 @@ def test_a_dry_run_has_the_numbers_of_the_preview(operator, dry_run):
     assert found.as_lines()[-4:] == ["Cheaper: 1", "Dearer: 1", "New: 1", "Gone: 1"]
     counts = {"read": 7, "offers": 6, "new": 2, "asked_anew": 2, "same": 3, "unread": 0, "absent": 1}
     assert counts.items() <= dry_run(data, "--json").items()
+
+
+def test_a_dry_run_warns_of_an_assumed_currency_and_of_an_older_list(shop, dry_run):
+    data = csv("Marten Rioja 2018,14", head="Wine,Price")
+    taken(shop, data, currency="GBP")
+    assert dry_run(data, "--json", "--as-of", "2020-01-01T00:00:00Z")["notes"] == [
+        preview_labels.QUESTIONS["tax"],
+        FILE_LATE,
+        "Prices without a currency are read as GBP.",
+    ]
 
 
 @pytest.mark.parametrize(
