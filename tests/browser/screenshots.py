@@ -87,9 +87,11 @@ def show_an_operators_pages(page: Page, site: Site, shop: LocalShop) -> None:
     session = site.manage("shell", "-v", "0", "-c", SIGN_IN).split()[-1]
     page.context.add_cookies([{"name": "winecellar-session", "value": session, "url": site.address}])
     page.goto("/shops/add")
-    page.get_by_label("Web address of the shop").fill(shop.address)
+    page.get_by_label("Web address").fill(shop.address)
     page.get_by_role("button", name="Show preview").click()
-    page.get_by_role("button", name="Follow this shop").wait_for()
+    page.get_by_label("Yes, they include it").check()
+    page.get_by_role("button", name="Show offers").click()
+    page.get_by_role("button", name="Publish prices").wait_for()
     _take(page, "shop-preview", LAPTOP)
 
     programs = Processes(site.mail_log.parent)

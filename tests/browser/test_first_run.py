@@ -62,14 +62,15 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
     page.get_by_label("Email").fill("olga@winecellar.example")
     page.get_by_label("Password").fill("a long and new password")
     page.get_by_role("button", name="Create account").click()
-    page.get_by_label("Web address of the shop").fill(shop.address)
+    page.get_by_label("Web address").fill(shop.address)
     yield "creates the account"
     page.get_by_role("button", name="Show preview").click()
-    expect(page.locator("main")).to_contain_text(
-        "in stock, counting each vintage and size: 0 already in your catalogue, 2 new"
-    )
+    expect(page.locator("main")).to_contain_text("offers: 0 for wines in your catalogue, 2 for new wines")
+    page.get_by_label("Yes, they include it").check()
     yield "enters the shop"
-    page.get_by_role("button", name="Follow this shop").click()
+    page.get_by_role("button", name="Show offers").click()
+    yield "answers"
+    page.get_by_role("button", name="Publish prices").click()
     expect(page.locator("main")).to_contain_text("its emails are not sent")
     yield "follows it"
     page.get_by_role("button", name="Send test email").click()
@@ -95,10 +96,12 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
 def walk_with_price_list(page: Page) -> Iterator[str]:
     """Yields after each step of an operator whose merchant has mailed a file."""
     page.goto("/shops")
-    page.get_by_role("link", name="Upload a price list").click()
+    page.get_by_role("link", name="Add a merchant").click()
     yield "opens the upload"
     content = b"Wine,Pack,Trade price,Shop price\nHollin Barolo 2019,6,240,300\nMarten Rioja 2018,1,10,14\n"
-    page.get_by_label("Price list").set_input_files({"name": "may.csv", "mimeType": "text/csv", "buffer": content})
+    page.get_by_label("File", exact=True).set_input_files(
+        {"name": "may.csv", "mimeType": "text/csv", "buffer": content}
+    )
     page.get_by_label("Merchant").fill("Cave Essai")
     page.get_by_role("button", name="Show preview").click()
     page.get_by_label("Which currency").select_option("EUR")

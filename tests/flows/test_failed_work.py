@@ -21,8 +21,8 @@ from jobs.testing import run_pending
 from pricing.catalogues import files
 from pricing.feeds.credentials import create_key
 from pricing.following.sources import services as sources
-from pricing.merchants import previews
 from pricing.models import CatalogueFile
+from pricing.previews import drafts
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import csv
 from tests.helpers.catalogues.uploading import offers, press, reload, sign_in, upload
@@ -165,23 +165,23 @@ def test_a_merchant_is_told_to_send_a_failed_file_again():
 
 def test_a_worker_reads_an_upload_whose_request_was_interrupted(operator):
     operator.raise_request_exception = False
-    with mock.patch.object(previews, "_read", side_effect=OperationalError):
+    with mock.patch.object(drafts, "read", side_effect=OperationalError):
         assert upload(operator, LIST).status_code >= 500
     run_pending("tasks-default", delayed=True)
-    assert previews.load_result(CatalogueFile.objects.get())
+    assert drafts.load_preview(CatalogueFile.objects.get())
 
 
 def test_a_preview_that_failed_is_explained_and_can_be_tried_again(operator):
-    with mock.patch.object(previews, "BYTES_IN_REQUEST", 0):
+    with mock.patch.object(drafts, "BYTES_IN_REQUEST", 0):
         page = upload(operator, LIST)
     assert waits(page)
-    dead_letter = fail("tasks-default", "pricing.previews.drafts._read")
+    dead_letter = fail("tasks-default", "pricing.previews.drafts.read")
     assert explains(reload(page), dead_letter)
     assert "Publish prices" in press(reload(page), "Try again").text
 
 
 def test_a_draft_without_a_task_is_read_when_its_file_is_uploaded_again(operator):
-    with mock.patch.object(previews, "BYTES_IN_REQUEST", 0):
+    with mock.patch.object(drafts, "BYTES_IN_REQUEST", 0):
         page = upload(operator, LIST)
     Delivery.objects.all().delete()
     assert "no longer queued. Try again." in text_of(reload(page))

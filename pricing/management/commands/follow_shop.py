@@ -19,6 +19,7 @@ from pricing.catalogues.reports import report
 from pricing.constants import CURRENCIES, TAXES
 from pricing.following import handler
 from pricing.following.sources import selectors, services, waiting
+from pricing.merchants.adding import read_name
 from pricing.models import CatalogueFile, PriceSource
 from pricing.previews import drafts, publishing, questions
 from pricing.previews.labels import QUESTIONS
@@ -32,16 +33,17 @@ class Command(BaseCommand):
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("url", help="the web address of the shop, of its price list, or of a page that links that")
         parser.add_argument("--yes", action="store_true", help="do not ask for confirmation")
+        parser.add_argument("--name", default="", help="the merchant's name: a new one, or one that you already have")
         parser.add_argument("--currency", help="the shop's currency, if its list does not name it, for example EUR")
         parser.add_argument("--tax", choices=TAXES, help="whether the prices include VAT, if the list does not say")
 
-    def handle(self, *, url: str, yes: bool, currency: str | None, tax: str | None, **_: Any) -> None:
+    def handle(self, *, url: str, yes: bool, name: str, currency: str | None, tax: str | None, **_: Any) -> None:
         if currency and currency not in CURRENCIES:
             raise CommandError("--currency: use three capital letters, for example EUR.")
         if not yes and not sys.stdin.isatty():
             raise CommandError("Add --yes to follow the shop without confirmation.")
         try:
-            source = services.add_source(address=url)
+            source = services.add_source(address=url, name=" ".join(name.split()))
         except services.SourceRefusedError as error:
             raise CommandError(str(error)) from None
         self.stdout.write(f"Reading {source} … This can take a few minutes.")
@@ -101,6 +103,9 @@ class Command(BaseCommand):
             raise CommandError(f"{QUESTIONS['tax']} The list doesn’t say. Add --tax included or --tax excluded.")
         if open_questions and source.is_link:
             raise CommandError(f"{' '.join(open_questions)} Answer, and publish the list here: {_address_of(source)}")
+        if not read_name(draft.merchant):
+            services.discard(source=source)
+            raise CommandError("The price list doesn’t say whose it is. Add the merchant’s name with --name.")
 
     def _import(self, source: PriceSource) -> None:
         source.refresh_from_db()

@@ -2,14 +2,19 @@
 
 from datetime import timedelta
 from io import StringIO
+from typing import Any
 
 from django.core.management import call_command
+from django.test import Client
 from django.utils import timezone
 
 from jobs.models import Delivery
 from jobs.worker.process.draining import drain
 from pricing.following.sources import services
 from pricing.models import AnyOffer, FetchHost, PriceSource
+from pricing.previews import drafts
+from pricing.previews.reading import ListPreview
+from tests.helpers.catalogues.uploading import press
 from winecellar.demo.stubs.shops import LocalShop
 
 SUBSCRIPTIONS = ("source-checking", "catalogue-refresh")
@@ -19,6 +24,26 @@ def preview(shop: LocalShop | str) -> PriceSource:
     """Adds a shop by its address and has it read."""
     source = services.add_source(address=shop if isinstance(shop, str) else shop.address)
     return check(source)
+
+
+def found_in(source: PriceSource) -> ListPreview:
+    """Returns what the source's preview shows."""
+    assert source.file is not None, source.error
+    found = drafts.load_preview(source.file)
+    assert found is not None
+    return found
+
+
+def open_preview(client: Client, address: str) -> Any:
+    """Enters an address under Shops, and returns its page once it has been read."""
+    url = client.post("/shops/add", {"address": address}).url
+    drain(SUBSCRIPTIONS)
+    return client.get(url, follow=True)
+
+
+def answer_and_publish(page: Any, **answers: str) -> Any:
+    """Says that a preview's prices include tax, and publishes it. Returns the next page."""
+    return press(press(page, "Show offers", tax="included", **answers), "Publish prices")
 
 
 def follow(shop: LocalShop | str) -> PriceSource:

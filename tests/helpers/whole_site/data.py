@@ -22,8 +22,8 @@ from pricing.corrections import services as corrections
 from pricing.events import PRICE_CHANGED
 from pricing.feeds import credentials
 from pricing.following.sources import services as sources
-from pricing.merchants import services as uploads
-from pricing.models import Availability, FetchHost, HeldPrice, IgnoredWebhook, LikelyDuplicate, Listing
+from pricing.merchants import adding
+from pricing.models import Availability, FetchHost, HeldPrice, IgnoredWebhook, LikelyDuplicate, Listing, PriceSource
 from tests.helpers import cast
 from tests.helpers.accounts import PASSWORD
 from tests.helpers.catalogues.importing import go_on, received
@@ -140,7 +140,13 @@ def _add_shops(shop, other_shop) -> list[str]:
     followed.refresh_from_db()
     sources.follow(source=followed, now=timezone.now())
     _work()
-    return [f"/shops/{followed.pk}", f"/shops/{previewed.pk}", f"/setup/shop/{previewed.pk}"]
+    previewed.refresh_from_db()
+    unreadable = PriceSource.objects.create(address="https://closed.example", error="The page was not found.")
+    return [
+        f"/shops/merchants/{followed.merchant_id}",
+        *(f"/shops/lists/{previewed.file_id}", f"/setup/list/{previewed.file_id}"),
+        *(f"/shops/{unreadable.pk}", f"/setup/shop/{unreadable.pk}"),
+    ]
 
 
 def _add_alerts(dana: Client, web_page) -> list[str]:
@@ -213,7 +219,7 @@ def _add_operators_work() -> list[str]:
     run_pending("price-history", raise_errors=False)
     file = go_on(received(merchant, b"title,price\nClos Neuf 2016,20.00\n", send=True))
     price_list = [b"Wine,Price incl. VAT (EUR)\nClos Neuf 2016,20.00\n"]
-    draft = uploads.upload(merchant=None, merchant_name="Cave Essai", name="list.csv", data=price_list, by="", now=now)
+    draft = adding.upload(merchant_name="Cave Essai", name="list.csv", data=price_list, by="", now=now)
     run_job("due-sources")
     credentials.create_key(merchant=merchant, note="", now=now)
     credentials.create_secret(merchant=merchant, kind="shopify", note="", now=now)
@@ -239,7 +245,7 @@ def _add_operators_work() -> list[str]:
     return [
         change_url(Listing, unmatched.pk),
         *("/shops/upload", f"/shops/lists/{draft.pk}", f"/shops/merchants/{merchant.pk}"),
-        *(f"/admin/pricing/cataloguefile/{file.pk}/{page}/" for page in ("change", "columns")),
+        f"/admin/pricing/cataloguefile/{file.pk}/change/",
         *(f"/admin/pricing/correction/{page}/{wine.pk}/" for page in ("merge", "family")),
         f"/admin/pricing/correction/move/{listed}/",
         f"/admin/pricing/wine/{cast.wine('unused', name='Clos Perdu').pk}/delete/",

@@ -21,6 +21,7 @@ from pricing.models import CatalogueFile, PriceSource, ShopRhythm
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import at, csv, prices, received, row, shelf, taken
 from tests.helpers.catalogues.stages import _leave_no_stage  # noqa: F401
+from tests.helpers.catalogues.uploading import publish
 from tests.helpers.feeds.client import observation
 from tests.helpers.pages.html import Page
 
@@ -67,7 +68,7 @@ def put(feed, data):
 def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_its_columns(feed, merchant, client):
     put(feed, GOOD)
     assert emails_of_monitor(timezone.now()) == []
-    columns_url = reverse("admin:pricing_cataloguefile_columns", args=[put(feed, UNCLEAR)])
+    columns_url = reverse("list-answers", args=[put(feed, UNCLEAR)])
 
     [email] = emails_of_monitor(timezone.now())
     assert email.subject == f"Prices from {merchant.name} no longer arrive"
@@ -83,9 +84,7 @@ def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_i
     assert email.subject in client.get(reverse("admin:index")).text
     operations = client.get(reverse("admin:jobs_operations")).text
     assert columns_url in [link["href"] for link in Page(operations).all("a")]
-    [form] = client.get(columns_url).context["forms"]
-    guess = {field.html_name: field.value() for field in form if field.value()}
-    client.post(columns_url, guess | {"sheet0-column_4": "bottle_price"})
+    publish(client.get(columns_url, follow=True), tax="included", **{"sheet0-unit": "bottle"})
     run_pending()
     assert prices() == {"wn_1": "18.00"}
     [resolved] = emails_of_monitor(timezone.now() + HOUR)
@@ -97,8 +96,8 @@ def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_i
 @pytest.mark.parametrize(
     ("data", "reason", "remedy"),
     [
-        (UNCLEAR, "Is “Price USD”", "Choose columns"),
-        (csv("Cuvée 1,20", head="Foo,Bar"), "column", "Choose columns"),
+        (UNCLEAR, "Is “Price USD”", "Answer the question"),
+        (csv("Cuvée 1,20", head="Foo,Bar"), "column", "Answer the question"),
         (b"<html><body>Sign in</body></html>", "web page", "Show price list"),
         (csv(row(1, currency="XYZ")), "None of its rows could be used", "Show price list"),
     ],

@@ -100,7 +100,7 @@ def test_both_steps_can_be_skipped(client, settings):
     assert client.post("/setup", {"code": new_code(), **OLGA}).url == "/setup/shop"
     assert client.post("/setup/email", {"skip": "1"}).url == "/shops"
     home = client.get("/").text
-    assert "Follow a shop" in home and "Continue setup" not in home
+    assert "Add a merchant" in home and "Continue setup" not in home
 
 
 def test_a_site_with_an_operator_prints_its_address_and_where_its_emails_are(settings, capsys, operator, no_provider):

@@ -45,7 +45,7 @@ from tests.helpers.pasted.markup import offer, show
 from tests.helpers.pasted.sharing import MONTROSE, decide, public_prices, readers
 from tests.helpers.pasted.user import follow_page, next_day, paste, signed_in, text_of, work
 from tests.helpers.pricing.admin import staff
-from tests.helpers.sources.following import follow
+from tests.helpers.sources.following import answer_and_publish, follow
 from winecellar.accounts.personal_data.erasing import erase_account
 from winecellar.upgrades.from_0_1.pages import adopt_old_pages
 
@@ -168,7 +168,7 @@ def test_an_operator_follows_a_requested_shop_and_its_list_takes_over(open_shop,
     staff(client, "change_pagehost", "add_pricesource", "change_pricesource")
     preview = client.post(reverse("requested-shop", args=[PageHost.objects.get().pk]), {"act": "follow"})["Location"]
     work()
-    client.post(preview, {"act": "follow", "name": "The Corner", "currency": "USD"})
+    answer_and_publish(client.get(preview, follow=True), name="The Corner")
     work()
     next_day()
     assert (Alert.live.get().wine.visibility, FollowedBottle.objects.count()) == ("public", 0)

@@ -124,7 +124,7 @@ def test_a_product_that_is_first_met_in_doubt_is_read_for_its_alert_and_shown_to
     [unread] = unread_prices.of_wines(["wn_1", "wn_2"], user_id=0)
     assert (unread.wine_id, unread.url, unread.reason) == ("wn_2", url, labels.NO_PRICE)
     operator = signed_in_operator("charlie", "view_pricesource")
-    answer = operator.get(f"/shops/{source.pk}")
+    answer = operator.get(f"/shops/{source.pk}", follow=True)
     assert f"Cuvée 2 2019 {labels.NO_PRICE}" in text_of(answer)
     assert f'href="{url}"' in answer.text
 

@@ -91,7 +91,7 @@ def test_a_copy_changes_no_offer_and_its_address_is_on_the_shops_page(site, clie
     assert (mail.outbox, Wine.objects.count(), DeadLetter.objects.count()) == ([], 1, 0)
 
     staff(client, "view_pricesource")
-    page = f"/shops/{shop.source.pk}"
+    page = f"/shops/merchants/{shop.merchant.pk}"
     assert "<strong>staging.example/wine</strong>" in client.get(page).text
     PriceSource.objects.update(unused_webhook_at=timezone.now() - timedelta(days=7))
     assert "staging.example" not in client.get(page).text
@@ -218,7 +218,7 @@ def test_another_market_gets_its_prices_from_its_list(site, client, market, name
     assert shop.offers() == {BOTTLE: 33}
 
     staff(client, "view_pricesource")
-    assert f"list is for <strong>{name}</strong>" in client.get(f"/shops/{shop.source.pk}").text
+    assert f"list is for <strong>{name}</strong>" in client.get(f"/shops/merchants/{shop.merchant.pk}").text
 
 
 @with_database

@@ -19,7 +19,7 @@ from pricing.models import Merchant, PriceSource, Wine
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import shelf
 from tests.helpers.searches.shops import watch
-from tests.helpers.sources.following import check, follow, preview, quoted, run_schedule
+from tests.helpers.sources.following import check, follow, found_in, preview, quoted, run_schedule
 from tests.helpers.sources.markets import LIST, market
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -58,7 +58,7 @@ def test_a_shopify_shop_is_found_behind_an_odd_home_page_and_without_its_meta_fi
     page = f'{start}<script>Shopify.currency = {{"active":"EUR"}}</script>'
     site.shows("/robots.txt", b"User-agent: *\nDisallow: /meta.json")
     source = preview(site.shows("/", page.encode(), headers={"Content-Type": "text/html"}))
-    assert (source.error, source.preview["currencies"]) == ("", {"EUR": 1})
+    assert (source.error, found_in(source).counts.currency) == ("", "EUR")
     assert "/meta.json" not in site.paths
 
 

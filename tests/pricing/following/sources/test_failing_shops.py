@@ -61,10 +61,9 @@ def test_a_missing_listing_stops_counting_at_once_and_has_sold_out_the_second_ti
     assert (len(quoted()), count_lapsed()) == (4, 0)
 
 
-@pytest.mark.parametrize(("kind", "path"), [("shopify", ""), ("feed", "/google.xml")])
-def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop, kind, path):
-    shop = open_shop(kind, count=10)
-    source = follow(shop.address + path)
+def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop):
+    shop = open_shop(count=10)
+    source = follow(shop)
     del shop.bottles[6:]
     assert (check(source).failures, len(quoted()), count_lapsed()) == (1, 6, 4)
     assert [stockist.trouble for stockist in list_all_stockists()] == [None]

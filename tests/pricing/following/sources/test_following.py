@@ -27,15 +27,23 @@ from pricing.following.pasted import hosts
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.freshness.missing_prices import find_missing_prices
+from pricing.merchants.adding import read_name
 from pricing.models import AnyOffer, CatalogueFile, FetchHost, Merchant, PriceSource
-from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.importing import csv, prices, row, shelf, taken
 from tests.helpers.catalogues.reading import workbook
-from tests.helpers.pages.forms import open_form
+from tests.helpers.catalogues.uploading import press, reload
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
 from tests.helpers.pricing.observed import published
-from tests.helpers.sources.following import SUBSCRIPTIONS, after_the_wait, check, follow, preview, run_schedule
+from tests.helpers.sources.following import (
+    SUBSCRIPTIONS,
+    after_the_wait,
+    check,
+    follow,
+    found_in,
+    preview,
+    run_schedule,
+)
 from tests.helpers.sources.servers import OpenShop, cuvees
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
@@ -68,15 +76,16 @@ def test_a_shop_is_followed_by_its_address(open_shop: OpenShop, system: str, pat
     shop.change("Cuvée 2 2019", in_stock=False)
     source = preview(shop.address + path)
     assert source.kind == kind
-    assert source.preview is not None
-    counts = {name: source.preview[name] for name in ("products", "sold_out", "known", "currencies")}
-    assert counts == {"products": 3, "sold_out": 1, "known": 2, "currencies": {"USD": 3}}
+    found = found_in(source)
+    assert (found.rows, found.counts.offers, found.counts.for_new_wines, found.counts.currency) == (3, 2, 0, "USD")
+    assert [each["rows"] for each in found.counts.without_offer] == [1]
     assert prices() == {}, "a preview publishes nothing"
     assert follow(shop.address + path).succeeded_at
     assert prices() == {"wn_1": "20.00", "wn_3": "20.00"}
     offer = AnyOffer.objects.get(wine="wn_1")
     assert offer.url.startswith(shop.address) == (path != "/stock.csv")
-    assert offer.merchant.name == ("127.0.0.1" if kind == "feed" else "Corner Cellars")
+    names = {"/google.xml": "127.0.0.1", "/stock.csv": ""}  # only the products’ links say whose file it is
+    assert read_name(offer.merchant) == names.get(path, "Corner Cellars")
 
 
 VIVINO = """<vivino-product-list><product><product-name>Cuvée 1 2019</product-name><price>20.00</price>
@@ -97,16 +106,23 @@ PRICE_TABLE = [["name", "vintage", "size", "price", "currency"], ["Cuvée 1", "2
     ids=["Vivino", "Wine-Searcher", "a workbook"],
 )
 def test_a_feed_in_any_format_of_price_lists_is_followed(open_shop: OpenShop, settings: Any, data: bytes) -> None:
-    """If it does not name its currency, the command asks for it."""
+    """The command asks for what the file does not say."""
     shelf(1)
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
     url = feed.shows("/feed", data)
-    if b"<" in data[:1]:
-        with pytest.raises(CommandError, match="--currency"):
-            call_command("follow_shop", url, "--yes", stdout=StringIO())
-        assert not PriceSource.objects.exists()
-    call_command("follow_shop", url, "--yes", "--currency", "USD", stdout=StringIO())
+    is_xml = data.startswith(b"<")  # these link their shop, but name no currency
+    options = {"--currency": "USD"} if is_xml else {"--name": "Cave Essai"}
+    options["--tax"] = "included"
+    for missing in options:
+        others = [f"{name}={value}" for name, value in options.items() if name != missing]
+        with pytest.raises(CommandError, match=missing):
+            call_command("follow_shop", url, "--yes", *others, stdout=StringIO())
+        assert not (PriceSource.objects.exists() or Merchant.objects.exists())
+    call_command(
+        "follow_shop", url, "--yes", *(f"{name}={value}" for name, value in options.items()), stdout=StringIO()
+    )
+    assert Merchant.objects.get().name == options.get("--name", "shop.example")
     assert prices() == {"wn_1": "20.00"}
     feed.close()
 
@@ -116,30 +132,10 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
     url = feed.shows("/feed", workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]]))
-    with pytest.raises(CommandError, match=r"Is “Bottles” the stock.*/columns/"):
+    with pytest.raises(CommandError, match=r"Is “Bottles” the stock.*/shops/\d+$"):
         call_command("follow_shop", url, "--yes", stdout=StringIO())
     assert PriceSource.objects.get().followed_at is None
     feed.close()
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("is_read_again", [False, True])
-def test_a_stale_choice_of_a_shops_columns_shows_the_saved_one(
-    settings: Any, open_shop: OpenShop, client: Client, is_read_again: bool
-) -> None:
-    feed = Shop()
-    settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
-    source = preview(feed.shows("/feed", workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]])))
-    operator = staff(client, "change_pricesource", *RIGHTS)
-    columns = reverse("admin:pricing_cataloguefile_columns", args=[source.file.pk])
-    first, stale = (open_form(operator, columns, "Save columns") for _ in range(2))
-    assert first.send(operator, **{"sheet0-column_1": "quantity"}).status_code == 302
-    if is_read_again:
-        after_the_wait(source)
-    page = stale.send(operator, follow=True, **{"sheet0-column_1": ""})
-    feed.close()
-    assert "Nothing was saved, because other answers were saved" in page.text
-    assert page.context["forms"][0]["column_1"].value() == "quantity"
 
 
 @pytest.mark.slow
@@ -150,25 +146,20 @@ def test_a_preview_with_a_question_is_followed_once_it_is_answered(
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
     table = workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]])
     source = preview(feed.shows("/feed", table))
-    operator, page = staff(client, "change_pricesource", *RIGHTS), reverse("followed-shop", args=[source.pk])
-    columns, fields = open_choice(operator, source.file)
-    following = {"act": "follow", "name": "Hollin Wines", "currency": "USD"}
-
-    refused = operator.post(page, following, follow=True).text
-    assert "You don’t follow this shop yet." in refused
-    assert f'href="{columns}">Check columns' in refused
-    assert 'value="follow"' not in refused
+    page = staff(client, "change_pricesource").get(reverse("followed-shop", args=[source.pk]), follow=True)
+    answers = {"name": "Hollin Wines", "tax": "included"}
+    assert "Publish prices" not in page.text
+    assert "Nothing was published." in press(page, "Show offers", act="publish", **answers).text
     assert PriceSource.objects.get().followed_at is None
 
-    assert "Reading the shop" in operator.post(columns, fields, follow=True).text
-    after_the_wait(source)
-    assert 'value="follow"' in operator.get(page).text
-    assert "You now follow Hollin Wines." in operator.post(page, following, follow=True).text
+    answered = press(page, "Show offers", **answers, **{"sheet0-column_1": "quantity"})
+    merchant_page = press(answered, "Publish prices")
+    assert "You now follow Hollin Wines." in merchant_page.text
     drain(SUBSCRIPTIONS)
     assert AnyOffer.objects.count() == 1
 
-    operator.post(page, {"act": "pause"})
-    assert "We won’t check this shop" in operator.post(page, {"act": "check"}, follow=True).text
+    press(reload(merchant_page), "Pause merchant")
+    assert "We won’t check this shop" in press(merchant_page, "Check now").text
     feed.close()
 
 
@@ -212,13 +203,11 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
 
 @pytest.mark.cases(1)
 @pytest.mark.slow
-@pytest.mark.parametrize(("system", "path"), [("feed", "/google.xml"), ("shopify", ""), ("woocommerce", "")])
-def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(
-    open_shop: OpenShop, system: str, path: str
-) -> None:
+@pytest.mark.parametrize("system", ["shopify", "woocommerce"])
+def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(open_shop: OpenShop, system: str) -> None:
     shelf(3)
     shop = open_shop(system)
-    source = follow(f"{shop.address}{path}")
+    source = follow(shop)
     seen_at = AnyOffer.objects.get(wine="wn_1").seen_at
     file = source.file
     check(source)
@@ -353,7 +342,7 @@ def test_a_list_in_another_format_is_not_misread(open_shop: OpenShop, settings: 
     source = follow(url)
     feed.shows("/list", b"<!doctype html><title>Sign in</title>")
     check(source)
-    assert "This is a web page" in source.error
+    assert "leads to a web page" in source.error
     assert prices() == {"wn_1": "20.00"}
     feed.close()
 
@@ -512,13 +501,20 @@ def test_an_unexpected_error_is_a_dead_letter_and_the_next_check_is_a_day_later(
 
 
 @pytest.mark.slow
-def test_a_preview_that_is_confirmed_days_later_is_imported(open_shop: OpenShop) -> None:
+@pytest.mark.parametrize(
+    ("system", "path", "read_at"), [("shopify", "", "as_of"), ("feed", "/google.xml", "received_at")]
+)
+def test_a_preview_that_is_confirmed_days_later_is_read_again(
+    open_shop: OpenShop, system: str, path: str, read_at: str
+) -> None:
     shelf(3)
-    source = preview(f"{open_shop('feed').address}/google.xml")
-    CatalogueFile.objects.update(as_of=timezone.now() - timedelta(days=2))
+    shop = open_shop(system)
+    source = preview(shop.address + path)
+    CatalogueFile.objects.update(**{read_at: timezone.now() - timedelta(days=2)})
+    shop.change("Cuvée 1 2019", price="18.00")
     services.follow(source=source, now=timezone.now())
-    check(source)
-    assert len(prices()) == 3
+    after_the_wait(source)
+    assert sorted(new_prices()) == ["18.00", "20.00", "20.00"]
 
 
 @pytest.mark.slow
@@ -551,8 +547,9 @@ def test_a_preview_that_was_interrupted_can_be_repeated(open_shop: OpenShop, mon
 def test_a_preview_that_failed_can_be_repeated(open_shop: OpenShop, settings: Any) -> None:
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
-    source = preview(feed.shows("/list", csv(row(1, '"12,50"'), row(2, "12.50"))))
-    assert "different formats" in source.error
+    source = preview(feed.shows("/list", b"Closed for the holidays\n"))
+    assert source.error
+    assert not (Merchant.objects.exists() or CatalogueFile.objects.exists())
     feed.shows("/list", csv(row(1)))
     assert (check(source).error, source.kind) == ("", "feed")
     feed.close()

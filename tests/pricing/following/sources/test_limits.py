@@ -29,7 +29,16 @@ from pricing.models import AnyOffer, FetchHost, PriceSource, SavedDownload
 from tests.helpers.catalogues.importing import shelf
 from tests.helpers.pictures.shop import Answer, open_shop
 from tests.helpers.pricing.admin import staff
-from tests.helpers.sources.following import SUBSCRIPTIONS, after_the_wait, check, follow, preview, quoted, run_schedule
+from tests.helpers.sources.following import (
+    SUBSCRIPTIONS,
+    after_the_wait,
+    check,
+    follow,
+    found_in,
+    preview,
+    quoted,
+    run_schedule,
+)
 from tests.helpers.sources.limits import NUMBERS, SHOPIFY_PAGE, refusal, shopify, wait_to_the_end
 from tests.helpers.sources.sitemap_shops import index, offer, page, product, urlset
 
@@ -82,7 +91,7 @@ def test_a_shop_that_refuses_each_request_once_is_read_to_its_end_and_sends_noth
     paths = ["/robots.txt", *site.answers]
     site.first = {path: [refusal(status)] for path in paths}
     source = wait_to_the_end(preview(address))
-    assert (source.error, source.preview["products"]) == ("", 3)
+    assert (source.error, found_in(source).rows) == ("", 3)
     asked = [path for path in site.paths if path in paths]
     assert asked[::2] == asked[1::2], "a refused request is the next one"
     assert max(map(site.paths.count, site.paths)) == 2
@@ -170,7 +179,7 @@ def test_a_check_whose_worker_dies_continues_with_the_same_page(site, monkeypatc
         dying.setattr(downloader, "download_document", die_at_the_third)
         check_source(source.pk)
     site.requests.clear()
-    assert check(source).preview["products"] == 3
+    assert found_in(check(source)).rows == 3
     assert [path for path in site.paths if "/products/" not in path] == [SHOPIFY_PAGE.format(3), SHOPIFY_PAGE.format(4)]
 
 
@@ -194,14 +203,14 @@ def test_a_damaged_page_is_not_kept_for_the_next_check(site):
 def test_a_shop_is_read_although_it_never_sends_its_meta_file(site):
     address = shopify_without_cookies(site)
     site.answers["/meta.json"] = refusal()
-    assert wait_to_the_end(preview(address)).preview["products"] == 3
+    assert found_in(wait_to_the_end(preview(address))).rows == 3
 
 
 @pytest.mark.expensive
 def test_a_shop_is_read_although_it_never_sends_one_product_page(site):
     address = sitemap(site)
     site.answers["/w2"] = refusal()
-    assert wait_to_the_end(preview(address)).preview["products"] == 2
+    assert found_in(wait_to_the_end(preview(address))).rows == 2
 
 
 @pytest.mark.expensive
@@ -236,7 +245,7 @@ def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, sit
     run_schedule()
     assert waits_for() > timedelta(hours=13)
     assert PriceSource.objects.get().due_at > timezone.now() + waits_for()
-    text = staff(client, "view_pricesource").get(f"/shops/{source.pk}").content.decode()
+    text = staff(client, "view_pricesource").get(f"/shops/{source.pk}", follow=True).content.decode()
     assert all(part in text for part in ("Waiting", "2 pages read so far", "Shopify limits automated readers"))
 
 
@@ -327,7 +336,7 @@ def test_a_worker_continues_when_the_command_is_stopped(site, monkeypatch):
     site.first[SHOPIFY_PAGE.format(3)] = [refusal()]
     with pytest.raises(CommandError, match="A worker reads the rest"):
         call_command("follow_shop", shopify(site), "--yes", stdout=StringIO())
-    assert after_the_wait(PriceSource.objects.get()).preview["products"] == 3
+    assert found_in(after_the_wait(PriceSource.objects.get())).rows == 3
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from pricing.feeds.credentials import create_key
 from pricing.following.sources import shop_facts
 from pricing.models import AnyOffer, Merchant, PriceSource
 from tests.helpers.catalogues.importing import shelf
-from tests.helpers.sources.following import check, follow, preview, quoted
+from tests.helpers.sources.following import check, follow, found_in, preview, quoted
 from tests.helpers.sources.markets import LIST, market
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -65,7 +65,8 @@ def test_a_short_address_of_a_collection_is_no_market(site):
 @pytest.mark.slow
 def test_a_market_without_a_currency_does_not_get_that_of_the_main_market(site):
     about(site, currency="GBP")
-    assert preview(market(site, "/en-ca", "52.00", "")).preview["currencies"] == {"": 1}
+    found = found_in(preview(market(site, "/en-ca", "52.00", "")))
+    assert (found.rows, found.needs_currency, found.counts.currency) == (1, True, "")
 
 
 @pytest.mark.slow

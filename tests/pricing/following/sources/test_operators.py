@@ -22,10 +22,11 @@ from pricing.freshness.missing_prices import find_missing_prices
 from pricing.models import AnyOffer, ExchangeRate, Merchant, PriceSource
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import prices, shelf
-from tests.helpers.pages.html import Page, unindent
+from tests.helpers.catalogues.uploading import press, reload
+from tests.helpers.pages.html import Page
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
-from tests.helpers.sources.following import SUBSCRIPTIONS, check, follow
+from tests.helpers.sources.following import SUBSCRIPTIONS, answer_and_publish, check, follow, open_preview, preview
 from tests.helpers.sources.servers import OpenShop, cuvees
 from winecellar.demo.stubs.shops import ShopBottle
 
@@ -40,25 +41,21 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
     assert 'id="progress"' in page.content.decode()
     drain(SUBSCRIPTIONS)
-    url = page.request["PATH_INFO"]
-    text = unindent(client.get(url).text)
-    for expected in (
-        "<td>3</td><td>products, with prices in EUR</td>",
-        "<td>3</td><td>in stock, counting each vintage and size: 2 already in your catalogue, 1 new</td>",
-    ):
-        assert expected in text
-    client.post(url, {"act": "follow", "name": "", "currency": "USD"})
+    page = reload(page)
+    assert "3 rows in the list 3 offers: 2 for wines in your catalogue, 1 for new wines" in Page(page.text).words
+    assert "€20.00" in page.text
+    assert "Enter the merchant’s name." in press(page, "Show offers", act="publish", name="", tax="included").text
     assert PriceSource.objects.get().followed_at is None
-    client.post(url, {"act": "follow", "name": "The Corner", "currency": "USD"})
+    url = answer_and_publish(page, name="The Corner", currency="USD").request["PATH_INFO"]
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["20.00"] * 3
     assert Merchant.objects.get().name == "The Corner"
-    assert "end all its offers" in client.get(url).text
+    assert "all its offers end" in client.get(url).text
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
     assert url not in client.get("/shops").text and url in client.get("/shops?removed").text
-    client.post(url, {"act": "follow"})
+    press(client.get(url), "Follow again")
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["20.00"] * 3
 
@@ -78,11 +75,9 @@ def test_a_preview_says_which_price_is_that_of_a_case(client: Client, open_shop:
     shop = open_shop(count=1)
     shop.bottles.append(ShopBottle("Cuvée 2 2019 6x75cl", "90.00", "Domaine Essai"))
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
-    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
-    drain(SUBSCRIPTIONS)
-    shown = Page(client.get(page.request["PATH_INFO"]).text).words
-    assert "90.00 for a case of 6" in shown
-    assert shown.count("for a case of") == 1
+    shown = Page(open_preview(client, shop.address).text).words
+    assert "6 × 750 ml $90.00" in " ".join(shown.split())
+    assert shown.count("×") == 1
 
 
 @pytest.mark.slow
@@ -90,19 +85,16 @@ def test_a_shop_that_is_followed_again_is_called_by_its_name(client: Client, ope
     source = follow(open_shop(count=1))
     Merchant.objects.update(name="The Corner")
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
-    url = reverse("followed-shop", args=[source.pk])
-    client.post(url, {"act": "remove"}, follow=True)
-    assert "Follow again" in client.get(url).text
-    page = client.post(url, {"act": "follow"}, follow=True)
-    assert [str(each) for each in page.context["messages"]] == ["You now follow The Corner."]
+    url = reverse("list-merchant", args=[source.merchant_id])
+    press(client.get(url), "Remove merchant")
+    page = press(client.get(url), "Follow again")
+    assert [str(each) for each in page.context["messages"]] == ["The Corner is no longer paused or removed."]
 
 
 @pytest.mark.slow
 def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
-    page = client.post(reverse("shop-add"), {"address": open_shop().address}, follow=True)
-    drain(SUBSCRIPTIONS)
-    client.post(page.request["PATH_INFO"], {"act": "discard"})
+    press(open_preview(client, open_shop().address), "Discard preview")
     assert not PriceSource.objects.exists()
     assert not Merchant.objects.exists()
 
@@ -111,9 +103,10 @@ def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None
 def test_the_currency_is_that_of_the_prices(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     shop = open_shop("woocommerce", currency="EUR")
-    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
-    drain(SUBSCRIPTIONS)
-    assert '<option value="EUR" selected>' in client.get(page.request["PATH_INFO"]).content.decode()
+    page = open_preview(client, shop.address)
+    assert "€20.00" in page.text
+    answer_and_publish(page)
+    assert Merchant.objects.get().currency == "EUR"
 
 
 def test_an_invalid_address_has_its_error_beside_the_field(client: Client, db: None) -> None:
@@ -128,14 +121,12 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     shop = open_shop(count=2, currency="")
     shop.bottles.append(ShopBottle("Krug Grande Cuvée Magnum NV", "450.00", "Krug", category="Champagne"))
-    page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
-    drain(SUBSCRIPTIONS)
-    text = unindent(client.get(page.request["PATH_INFO"]).text)
+    text = Page(open_preview(client, shop.address).text).words
     for expected in (
-        "<td>3</td><td>products</td>",
-        "doesn’t name its currency.",
-        '<small>New: Krug Grande Cuvée NV, Magnum, 1.5\u00a0l</small></td><td class="number">450.00</td>',
-        '<small>Domaine Essai Cuvée 1 2019</small></td><td class="number">20.00</td>',
+        "3 offers: 1 for wines in your catalogue, 2 for new wines",
+        "Which currency are the prices in?",
+        "Krug Grande Cuvée Magnum NV 450.00",
+        "Cuvée 1 2019 20.00",
     ):
         assert expected in text
 
@@ -160,10 +151,10 @@ def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: 
     assert "No worker is running" in client.get(url).text
     drain(SUBSCRIPTIONS)
     assert "There is no price list here." in client.get(url).text
-    assert "Reading the shop" in client.post(url, {"act": "check"}, follow=True).text
+    assert "Looking for the prices" in client.post(url, {"act": "check"}, follow=True).text
     shop.system, shop.bottles = "shopify", cuvees(3)
     drain(SUBSCRIPTIONS)
-    assert "Follow this shop" in client.get(url).text
+    assert "3 offers" in Page(client.get(url, follow=True).text).words
 
 
 @pytest.mark.slow
@@ -172,7 +163,7 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
 ) -> None:
     shop = open_shop(count=1)
     source = follow(shop.address)
-    url = f"/shops/{source.pk}"
+    url = f"/shops/merchants/{source.merchant_id}"
     staff(client, "change_pricesource")
     assert "may be out of date" in client.post(url, {"act": "pause"}, follow=True).text
     shop.change(shop.bottles[0].title, price="18.00")
@@ -185,13 +176,13 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     client.post(url, {"act": "resume"})
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["18.00"]
-    client.post(url, {"act": "check"})
+    press(client.get(url), "Check now")
     client.post(url, {"act": "pause"})
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
     assert list(LogEntry.objects.order_by("pk").values_list("change_message", flat=True)) == [
-        *("Paused.", "Resumed.", "Requested a check.", "Paused.", "Stopped.")
+        *("Paused.", "Resumed.", "Requested a check.", "Paused.", "Removed.")
     ]
 
 
@@ -203,12 +194,12 @@ def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client
     PriceSource.objects.update(early_at=early)
     client.get("/shops")
     with CaptureQueriesContext(connection) as one:
-        (row,) = client.get("/shops").context["shops"]
+        (row,) = [each.shop for each in client.get("/shops").context["merchants"]]
     assert (row.wines, row.next_check) == (2, PriceSource.objects.get().due_at)
     cast.alert(wine=AnyOffer.objects.first().wine)
     follow(open_shop("woocommerce").address)
     with CaptureQueriesContext(connection) as two:
-        rows = {row.source: row for row in client.get("/shops").context["shops"]}
+        rows = {row.source: row.shop for row in client.get("/shops").context["merchants"]}
     assert (len(rows), rows[source].next_check, len(two)) == (2, early, len(one))
 
 
@@ -225,12 +216,12 @@ def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop:
     shop.change("Cuvée 1 2019", price="0.12")
     check(source)
     for path in ("/shops", reverse("followed-shop", args=[source.pk])):
-        page = Page(client.get(path).text)
+        page = Page(client.get(path, follow=True).text)
         warning = "1 price looks wrong, so it is not online, and neither is the price before it. Review held prices"
         assert page.words.count(warning) == 1
         (link,) = [link["href"] for link in page.all("a") if "heldprice" in link["href"]]
         assert client.get(link).context["cl"].result_count == 1
-    assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk])).text
+    assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk]), follow=True).text
 
 
 @pytest.mark.slow
@@ -260,12 +251,16 @@ def test_users_and_other_staff_see_no_shops(client: Client) -> None:
     assert {client.get(page).status_code for page in pages} == {403}
 
 
+@pytest.mark.slow
 def test_staff_who_may_only_look_change_nothing(client: Client, open_shop: OpenShop) -> None:
     staff(client, "view_pricesource")
-    source = PriceSource.objects.create(address="https://shop.example", kind="shopify")
-    url = reverse("followed-shop", args=[source.pk])
-    assert "Follow this shop" not in client.get(url).content.decode()
-    assert client.post(url, {"act": "follow", "name": "X", "currency": "USD"}).status_code == 403
+    for source in (preview(open_shop()), follow(open_shop())):
+        url = reverse("followed-shop", args=[source.pk])
+        page = client.get(url, follow=True)
+        assert page.status_code == 200
+        assert 'name="act"' not in page.text
+        for act in ("publish", "discard", "check", "pause", "remove", "details"):
+            assert {client.post(each, {"act": act}).status_code for each in (url, page.request["PATH_INFO"])} == {403}
 
 
 def command(*arguments: str) -> str:
@@ -278,8 +273,8 @@ def command(*arguments: str) -> str:
 def test_the_command_shows_a_preview_and_imports_the_prices(open_shop: OpenShop) -> None:
     shelf(2)
     text = command(open_shop().address, "--yes")
-    assert "3 products" in text
-    assert "2 already in your catalogue" in text
+    assert "3 rows in the list" in text
+    assert "2 for wines in your catalogue" in text
     assert "You now follow this shop." in text
     assert list(prices().values()) == ["20.00"] * 3
 

@@ -18,10 +18,11 @@ from pricing.money.reference_rates import reference_rates
 from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.helpers import cast
+from tests.helpers.catalogues.uploading import press
 from tests.helpers.pictures.shop import Shop
 from tests.helpers.pricing.admin import staff
 from tests.helpers.pricing.observed import load_rates
-from tests.helpers.sources.following import SUBSCRIPTIONS, follow
+from tests.helpers.sources.following import SUBSCRIPTIONS, follow, open_preview
 
 pytestmark = pytest.mark.django_db(transaction=True)
 PAGE = "shops"
@@ -83,10 +84,9 @@ def test_rates_that_were_followed_by_their_address_count_as_a_subscription(clien
 @pytest.mark.parametrize(("currency", "is_offered"), [("EUR", True), ("USD", False)])
 def test_the_preview_of_a_shop_in_another_currency_offers_the_rates(client, bank, open_shop, currency, is_offered):
     staff(client, "add_pricesource", "change_pricesource")
-    url = client.post("/shops/add", {"address": open_shop(currency=currency).address}).url
-    drain(SUBSCRIPTIONS)
-    assert ("Subscribe to daily exchange rates" in client.get(url).text, bank.paths) == (is_offered, [])
-    client.post(url, {"act": "follow", "name": "The Corner", "currency": currency, "subscribes": "on"})
+    page = press(open_preview(client, open_shop(currency=currency).address), "Show offers", tax="included")
+    assert ("Subscribe to daily exchange rates" in page.text, bank.paths) == (is_offered, [])
+    press(page, "Publish prices", subscribes="on")
     drain(SUBSCRIPTIONS)
     assert ExchangeRate.objects.filter(per_eur="1.1").exists() == is_offered
 
@@ -96,9 +96,8 @@ def test_the_preview_of_a_shop_in_another_currency_offers_the_rates(client, bank
 def test_rates_that_were_declined_in_a_preview_stay_declined(client, settings, bank, open_shop, currency, subscribes):
     settings.FEED_RATE_MAX_AGE = timedelta(days=-1)
     staff(client, "add_pricesource", "change_pricesource")
-    url = client.post("/shops/add", {"address": open_shop(currency=currency).address}).url
-    drain(SUBSCRIPTIONS)
-    client.post(url, {"act": "follow", "name": "The Corner", "currency": currency})
+    page = press(open_preview(client, open_shop(currency=currency).address), "Show offers", tax="included")
+    press(page, "Publish prices", subscribes=[])
     drain(SUBSCRIPTIONS)
     cast.alert(currency="GBP")
     run_job("needed-rates")

@@ -11,7 +11,7 @@ from pricing.following.shops.sitemap import visits, walk
 from pricing.following.shops.sitemap.link_rules import choose_links
 from pricing.models import Arrival, Listing
 from tests.helpers.catalogues.importing import shelf
-from tests.helpers.sources.following import check, follow, preview, quoted
+from tests.helpers.sources.following import check, follow, found_in, preview, quoted
 from tests.helpers.sources.sitemap_shops import offer, page, product
 from tests.helpers.sources.sitemap_visits import go_forward, sell
 
@@ -204,4 +204,4 @@ def test_the_reason_is_never_that_of_a_wrong_guess(site, targets, reason):
 def test_the_preview_goes_on_until_it_has_a_product(site, settings):
     settings.SITEMAP_SAMPLE = (2, timedelta(hours=1))
     source = preview(open_categories(site))
-    assert (source.error, source.preview["currencies"]) == ("", {"EUR": 1})
+    assert (source.error, found_in(source).counts.currency) == ("", "EUR")

@@ -12,17 +12,18 @@ from django.urls import reverse
 from django.utils import timezone
 
 from jobs.models import AuditEntry, LoggedMessage
-from pricing.following.sources.preview import describe
 from pricing.following.sources.selectors import with_status
 from pricing.listings.identifying import identify
-from pricing.models import Listing, Merchant, Wine
+from pricing.models import CatalogueFile, Listing, Merchant, PriceSource, Wine
+from pricing.previews import labels
 from pricing.tables.limits import UnreadableFileError
 from pricing.wine_tables import wine_tables
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import prices, shelf
+from tests.helpers.catalogues.uploading import press
 from tests.helpers.pages.cellar import project
 from tests.helpers.pricing.admin import staff
-from tests.helpers.sources.following import check, follow, preview
+from tests.helpers.sources.following import after_the_wait, check, follow, found_in, preview
 from tests.helpers.sources.servers import OpenShop, cuvees
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
@@ -49,10 +50,9 @@ def names() -> list[str]:
 def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, CLEAR, KNOWN, GLASS, UNCLEAR, CRISTAL)
-    found = preview(shop).preview
-    assert found is not None
-    counts = {name: found[name] for name in ("products", "not_wine", "known", "new", "unclear")}
-    assert counts == {"products": 5, "not_wine": 1, "known": 1, "new": 2, "unclear": 1}
+    found = found_in(preview(shop))
+    assert (found.rows, found.counts.offers, found.counts.for_new_wines) == (5, 3, 2)
+    assert [each["rows"] for each in found.counts.without_offer] == [1, 1]
     assert names() == ["Ch. Montrose 2016"], "a preview adds nothing"
     source = follow(shop)
     assert names() == ["Barolo Monprivato 2016", "Ch. Montrose 2016", "Cristal 2015"]
@@ -81,24 +81,23 @@ def test_the_figures_of_a_preview_add_up_to_the_wines_of_the_shop(open_shop: Ope
     sold_out = replace(CRISTAL, in_stock=False)
     mixed = ShopBottle("Mixed Case of 6 Reds", "120.00")
     shop = open_with(open_shop, CLEAR, again, KNOWN, GLASS, UNCLEAR, sold_out, mixed)
-    figures = preview(shop).preview
-    assert figures is not None
-    assert list(describe(figures)) == [
-        (7, "products, with prices in USD"),
-        (-1, "not wine"),
-        (-1, "of a kind that we don’t list, such as mixed cases"),
-        (-1, "not matched to a wine"),
-        (-1, "out of stock"),
-        (-1, "the same wine as another product"),
-        (2, "in stock, counting each vintage and size: 1 already in your catalogue, 1 new"),
+    assert [line.strip() for line in found_in(preview(shop)).as_lines()] == [
+        "7 rows in the list",
+        f"-1 {labels.REPEATED}",
+        f"-1 {labels.OTHER_PRODUCT}",
+        "2 offers: 1 for wines in your catalogue, 1 for new wines",
     ]
     (status,) = with_status([follow(shop)])
     assert status.wines == 2
 
 
-def test_a_stored_preview_with_fewer_figures_is_still_shown() -> None:
-    stored = {"products": 2, "currencies": {}, "sold_out": 0, "known": 1, "new": 0, "unclear": 1, "rejected": {}}
-    assert [count for count, _ in describe(stored)] == [2, -1, 1]
+@pytest.mark.slow
+def test_a_preview_of_an_earlier_release_is_made_again(open_shop: OpenShop, client: Client) -> None:
+    source = preview(open_with(open_shop, CLEAR))
+    CatalogueFile.objects.update(preview=None)
+    page = staff(client, "change_pricesource").get(reverse("followed-shop", args=[source.pk]))
+    press(page, "Try again")
+    assert found_in(after_the_wait(PriceSource.objects.get())).counts.offers == 1
 
 
 @pytest.mark.slow
@@ -119,12 +118,10 @@ def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> 
 def test_a_merchant_adds_no_wines_if_that_is_turned_off(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR, GLASS)
     source = preview(shop)
-    assert source.preview is not None
-    assert (source.preview["new"], source.preview["unclear"]) == (1, 0)
+    assert found_in(source).counts.for_new_wines == 1
     Merchant.objects.update(adds_wines=False)
-    found = check(source).preview
-    assert found is not None
-    assert (found["new"], found["unclear"]) == (0, 2)
+    counts = found_in(check(source)).counts
+    assert (counts.offers, sum(each["rows"] for each in counts.without_offer)) == (0, 2)
     follow(shop)
     assert names() == []
     assert not Listing.objects.filter(set_aside_at__isnull=False).exists()
@@ -229,7 +226,7 @@ def test_the_starter_catalogue_is_complete(db: None) -> None:
 
 @pytest.mark.expensive
 def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -> None:
-    assert "Follow a shop" not in client.get("/wines").content.decode()
+    assert "Add a merchant" not in client.get("/wines").content.decode()
     staff(client, "add_wine", "add_pricesource")
     page = client.get("/wines").content.decode()
     assert reverse("shop-add") in page
