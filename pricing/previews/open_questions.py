@@ -31,7 +31,9 @@ def _ask_about_links() -> Iterator[Condition]:
     links = PriceSource.shops.filter(kind=PriceSource.Kind.FEED, followed_at__isnull=False, stopped_at=None)
     names = dict(links.filter(paused_at=None).values_list("merchant", "merchant__name"))
     summaries = {}
-    for merchant_id in questions.select_without_tax(list(names)):
+    # A link that an earlier release has followed has no list to answer for until its next check.
+    with_list = links.filter(merchant__in=names).exclude(digest="").values_list("merchant", flat=True)
+    for merchant_id in questions.select_without_tax(list(with_list)):
         summaries[merchant_id] = preview_labels.TAX_UNKNOWN.format(shop=names[merchant_id])
     for merchant_id, name in drafts.select_of_links().filter(merchant__in=names).values_list("merchant", "name"):
         summaries[merchant_id] = preview_labels.LIST_WAITS.format(shop=names[merchant_id], name=name)

@@ -117,7 +117,8 @@ def imported_files(merchant_id: str) -> QuerySet[CatalogueFile]:
 
 def is_list_from_link(source: PriceSource) -> bool:
     """Returns whether the merchant's offers depend on this link, since no other file has come after its last."""
-    return imported_files(source.merchant_id or "").values_list("link_id", flat=True).first() == source.pk
+    last = imported_files(source.merchant_id or "").only("link_id", "settings").first()
+    return last is not None and source.pk in (last.link_id, last.read_with.source)  # earlier releases set no `link_id`
 
 
 def _has_open_end(merchant_id: str) -> bool:

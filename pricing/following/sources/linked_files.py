@@ -17,7 +17,7 @@ from django.utils.http import parse_http_date_safe
 
 from pricing.catalogues import files, leases
 from pricing.catalogues.readers.rows import RawRow
-from pricing.catalogues.rows.row_source import FileRefusedError, file_limits
+from pricing.catalogues.rows.row_source import FileRefusedError, file_limits, imported_files
 from pricing.following import labels
 from pricing.following.shops.price_lists import NoPriceListError, PriceList
 from pricing.following.sources.product_feeds import open_rows
@@ -57,13 +57,14 @@ def _find_last_change(merchant: Merchant, download: PriceList, now: datetime) ->
 
 def date_after_last_list(merchant: Merchant, changed_at: datetime, *, now: datetime) -> datetime:
     """Returns the time of a link's file, which has to replace the merchant's last list."""
-    last = files.select_sent().filter(merchant=merchant).order_by("-as_of").first()
+    lists = files.select_sent().filter(merchant=merchant) | imported_files(merchant.pk)  # also those of its shop
+    last = lists.order_by("-as_of").first()
     earliest = last.after_last_row + AFTER_LAST_LIST if last else changed_at
     return min(max(changed_at, earliest), now)
 
 
 def hash_content(download: PriceList) -> str:
-    """Returns a value that changes with the file's cells, and when a sale begins or ends. Raises NoPriceListError.
+    """Returns a value that changes with the file's cells, and on a date that a row names. Raises NoPriceListError.
 
     Its bytes would not do, since some services write a workbook anew for each download.
     """
@@ -77,7 +78,7 @@ def hash_content(download: PriceList) -> str:
     with suppress(UnreadableFileError):  # the merchant's settings may make it readable
         for row in open_rows(data, name=download.file_name):
             if isinstance(row, RawRow):
-                digest.update(f"{row.price}\n".encode(errors="replace"))
+                digest.update(f"{row.price} {row.availability}\n".encode(errors="replace"))
     return digest.hexdigest()
 
 
