@@ -45,7 +45,6 @@ from pricing.freshness.missing_prices import find_missing_prices
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import (
     AnyOffer,
-    CatalogueFile,
     Correction,
     DailyPrice,
     Listing,
@@ -63,12 +62,10 @@ from tests.helpers import database_clock, databases, rights
 from tests.helpers.alerts.channels import answer_with
 from tests.helpers.cast import described, with_app
 from tests.helpers.catalogues import uploading
-from tests.helpers.catalogues.columns import RIGHTS, open_choice
 from tests.helpers.catalogues.stages import OneAfterTheOther
 from tests.helpers.feeds import shops
 from tests.helpers.model_shops.woocommerce import LIST
 from tests.helpers.pictures.shop import Answer, Shop
-from tests.helpers.pricing.admin import staff
 from tests.helpers.released.upgraded_site import ALICE, PERSON, send_price, set_clock
 from tests.helpers.sources.servers import site
 from tests.released import HERE, RELEASES, dumps, schema
@@ -1121,9 +1118,8 @@ def test_its_waiting_cases_get_offers_after_the_answer_that_prices_are_for_the_w
     collect_emails()
     assert list_prices("mch_2003") == [26]
 
-    operator = staff(Client(), *RIGHTS)
-    address, columns = open_choice(operator, CatalogueFile.objects.get(pk=7))
-    operator.post(address, columns | {"sheet0-unit": "case"})
+    preview = uploading.sign_in(Client()).get("/admin/pricing/cataloguefile/7/columns/", follow=True)
+    uploading.publish(preview, tax="included", since="start", **{"sheet0-unit": "case"})
     while run_pending(delayed=True):
         pass
 

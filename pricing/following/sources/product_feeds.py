@@ -16,6 +16,7 @@ from pricing.catalogues.rows.row_source import file_limits
 from pricing.constants import read_link
 from pricing.fetching.client import Download
 from pricing.following.links import downloads, file_hosts
+from pricing.following.shops.downloader import download_document
 from pricing.following.shops.price_lists import (
     Kind,
     PriceList,
@@ -64,7 +65,8 @@ def open_rows(data: bytes, *, name: str) -> Rows:
 def read_feed(source: PriceSource, url: str, *, is_stored: bool) -> PriceList:
     """Returns a list without data if we still have this address's file, and its server says that it is the same."""
     conditions = {"etag": source.etag, "last_modified": source.last_modified} if is_stored and url == source.url else {}
-    page = downloads.download_file(url, **conditions)
+    download = downloads.download_file if source.is_link else download_document  # exchange rates have their own errors
+    page = download(url, **conditions)
     if page.body is None:
         page = replace(page, etag=source.etag, last_modified=source.last_modified)
     return _to_price_list(page, source.kind, url)

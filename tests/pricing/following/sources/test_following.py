@@ -29,6 +29,7 @@ from pricing.following.sources.checks import check_source
 from pricing.freshness.missing_prices import find_missing_prices
 from pricing.merchants.adding import read_name
 from pricing.models import AnyOffer, CatalogueFile, FetchHost, Merchant, PriceSource
+from pricing.previews import drafts
 from tests.helpers.catalogues.importing import csv, prices, row, shelf, taken
 from tests.helpers.catalogues.reading import workbook
 from tests.helpers.catalogues.uploading import press, reload
@@ -510,6 +511,7 @@ def test_a_preview_that_is_confirmed_days_later_is_read_again(
     shelf(3)
     shop = open_shop(system)
     source = preview(shop.address + path)
+    drafts.answer_now(source.file, {"tax": "included"})
     CatalogueFile.objects.update(**{read_at: timezone.now() - timedelta(days=2)})
     shop.change("Cuvée 1 2019", price="18.00")
     services.follow(source=source, now=timezone.now())

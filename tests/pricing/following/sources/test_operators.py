@@ -76,7 +76,7 @@ def test_a_preview_says_which_price_is_that_of_a_case(client: Client, open_shop:
     shop.bottles.append(ShopBottle("Cuvée 2 2019 6x75cl", "90.00", "Domaine Essai"))
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     shown = Page(open_preview(client, shop.address).text).words
-    assert "6 × 750 ml $90.00" in " ".join(shown.split())
+    assert "6 × 75 cl $90.00" in " ".join(shown.split())
     assert shown.count("×") == 1
 
 
@@ -125,7 +125,7 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
     for expected in (
         "3 offers: 1 for wines in your catalogue, 2 for new wines",
         "Which currency are the prices in?",
-        "Krug Grande Cuvée Magnum NV 450.00",
+        "Krug Grande Cuvée Magnum NV, 1.5 l 450.00",
         "Cuvée 1 2019 20.00",
     ):
         assert expected in text

@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from jobs.models import AuditEntry, LoggedMessage
 from pricing.following.sources.selectors import with_status
+from pricing.labels import MIXED_CASE
 from pricing.listings.identifying import identify
 from pricing.models import CatalogueFile, Listing, Merchant, PriceSource, Wine
 from pricing.previews import labels
@@ -85,6 +86,9 @@ def test_the_figures_of_a_preview_add_up_to_the_wines_of_the_shop(open_shop: Ope
         "7 rows in the list",
         f"-1 {labels.REPEATED}",
         f"-1 {labels.OTHER_PRODUCT}",
+        "-1 The number of bottles in the case is missing.",
+        "-1 The wine is out of stock.",
+        f"-1 {MIXED_CASE}",
         "2 offers: 1 for wines in your catalogue, 1 for new wines",
     ]
     (status,) = with_status([follow(shop)])
