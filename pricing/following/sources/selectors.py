@@ -99,10 +99,9 @@ def for_status(sources: QuerySet[PriceSource]) -> QuerySet[PriceSource]:
 
 
 def shops() -> QuerySet[PriceSource]:
-    """Returns shops and feeds: first those that are not followed yet, then those that fail."""
-    found = for_status(PriceSource.shops.all())
-    return found.alias(is_new=Q(followed_at=None), is_well=Q(error="")).order_by(
-        "-is_new", "is_well", "merchant__name", "address"
+    """Returns shops and links, first those that fail."""
+    return (
+        for_status(PriceSource.shops.all()).alias(is_well=Q(error="")).order_by("is_well", "merchant__name", "address")
     )
 
 
