@@ -162,7 +162,7 @@ def test_a_shop_that_is_not_followed_is_forgotten_with_the_workers_role(open_sho
         check_source(source.pk)
         source.refresh_from_db()
         sources.discard(source=source)
-    assert source.merchant is not None
+    assert source.merchant_id is not None
     assert not Merchant.objects.exists()
 
 
