@@ -186,7 +186,8 @@ def _has_lost_its_prices(file: CatalogueFile, reader: row_source.CatalogueReader
     if reader.has_price or file.read_with.lapses_unpriced:
         return False
     is_short = file.coverage != Coverage.WHOLE and is_short_list(file.rows, usual_rows, file.read_with)
-    is_meant = file.is_sent and (is_short or file.rows < SMALLEST_WHOLE_LIST or not reader.has_unpriced_stock)
+    is_handed_in = file.is_sent and not file.link_id  # a link may show a broken export, which nobody has looked at
+    is_meant = is_handed_in and (is_short or file.rows < SMALLEST_WHOLE_LIST or not reader.has_unpriced_stock)
     return not is_meant
 
 

@@ -106,6 +106,7 @@ def test_a_followed_list_without_a_usable_price_is_a_failed_check(site):
         return site.shows("/feed.csv", csv(*rows, head=HEAD))
 
     source = follow(serve(*wines(2)))
+    Merchant.objects.update(tax="included")  # as its preview would have asked
     failing = (
         (wines(2, price=""), "No row of the list has a price.", 2),
         (wines(2, price="0", stock="out of stock"), "No row of the list has a price.", 2),
