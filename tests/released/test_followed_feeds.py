@@ -1,4 +1,4 @@
-"""A product feed that a release has followed goes on as a link. No dump has one, so these tests store it as they did."""
+"""A product feed that a release has followed goes on as a link. No dump has one, so the tests store it as they did."""
 
 import gzip
 from datetime import timedelta
@@ -13,7 +13,7 @@ from pricing.catalogues.importing import importer
 from pricing.catalogues.rows import row_source
 from pricing.following.sources import services
 from pricing.import_settings import Origin
-from pricing.models import CatalogueSettings, PriceSource
+from pricing.models import PriceSource
 from pricing.previews.open_questions import find_open_questions
 from tests.helpers.catalogues.importing import csv, prices, row, shelf
 from tests.helpers.catalogues.stages import _leave_no_stage  # noqa: F401

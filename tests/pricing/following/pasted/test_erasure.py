@@ -156,6 +156,7 @@ def test_a_page_that_an_operator_has_removed_stays_blocked_without_its_parameter
 
 
 @pytest.mark.expensive
+@pytest.mark.all_rights("the account is erased from within the worker’s reading")
 def test_a_page_that_is_deleted_while_it_is_read_leaves_no_dead_letter(site, monkeypatch):
     follow_page(signed_in(), personal_link(site))
     read_product = checks.read_product
