@@ -9,6 +9,7 @@ from typing import Any
 import psycopg
 from django.db import connection
 from psycopg.pq import PipelineStatus
+from psycopg.sql import Composable
 
 HAS_PLAN = re.compile(r"\s*(--.*\s+)*(SELECT|WITH|INSERT|UPDATE|DELETE|CREATE TEMPORARY TABLE \w+ AS)\b")
 WORD = re.compile(r"\w+")
@@ -60,7 +61,9 @@ def counting_rows() -> Iterator[Counter[str]]:
     counts: Counter[str] = Counter()
 
     def count(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
-        if many or not HAS_PLAN.match(str(sql)):
+        if isinstance(sql, Composable):
+            sql = sql.as_string()
+        if many or not HAS_PLAN.match(sql):
             return execute(sql, params, many, context)
         is_pipelined = connection.connection.pgconn.pipeline_status != PipelineStatus.OFF
         in_plan = 0 if is_pipelined else sum(_rows_of_steps(_explain(sql, params)))
