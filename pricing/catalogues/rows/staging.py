@@ -42,7 +42,7 @@ WHERE l.merchant_id = %(merchant)s AND (l.in_file OR %(is_whole_shop)s AND l.sys
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
 # readers/building/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or
 # with its ditto mark. After an upgrade, also those whose row has become unclear, and has another ID for that reason.
-# EXCEPT reads each side once. A join may read the file for each listing, since the import has only just added them.
+# With NOT EXISTS for EXCEPT, Postgres tests the other conditions first, which read the file again for each listing.
 GONE_LOTS = """
 SELECT l.source_id FROM (
     SELECT source_id FROM pricing_listing WHERE merchant_id = %(merchant)s AND in_file
