@@ -199,8 +199,10 @@ def _is_jump(observation: PriceObservation, offer: OfferState, *, factor: Decima
     if new_currency != old_currency:
         new = observation.price_usd
         old = offer.price_usd
-    if new is None or old is None:
-        return False
+    return new is not None and old is not None and are_far_apart(new, old, factor=factor)
+
+
+def are_far_apart(new: Decimal, old: Decimal, *, factor: Decimal) -> bool:
     return new >= old * factor or new * factor <= old
 
 

@@ -82,7 +82,7 @@ class AskingSheetForm(SheetForm):
         return choice._replace(columns=columns)
 
 
-class NameForm(forms.Form):
+class MerchantNameForm(forms.Form):
     """Asks what a new merchant is called, and whether a name like another's means that one. Otherwise it is empty."""
 
     def __init__(self, data: Any, *, file: CatalogueFile) -> None:
@@ -193,7 +193,7 @@ class PreviewForms:
         self._answers, self._asked = file.preview["answers"], file.preview["asked"]
         self.all_sheets = (file.sheets or []) if file.is_sent else []  # we have written a shop's table ourselves
         self.numbers = select_sheets(self.all_sheets, sheet)
-        self.name = NameForm(data, file=file)
+        self.name = MerchantNameForm(data, file=file)
         self.prices = PriceQuestionsForm(data, file=file, found=found, stored=self._stored)
         self.rates = RatesForm(data, source=adding.find_new_source(file), currency=found.counts.currency)
         self.since = SinceForm(data, file=file)

@@ -19,7 +19,7 @@ Offline = CatalogueSettings.Offline
 END_REASONS = {Offline.PAUSED: EndReason.SHOP_PAUSED, Offline.REMOVED: EndReason.NO_LONGER_FOLLOWED}
 
 
-class ActionRefusedError(Exception):
+class MerchantActionError(Exception):
     """Nothing has changed. The message says why."""
 
 
@@ -42,9 +42,9 @@ def remove(status: MerchantStatus, *, now: datetime) -> None:
 
 
 def _take_offline(status: MerchantStatus, offline: Offline, now: datetime) -> None:
-    """Raises ActionRefusedError."""
+    """Raises MerchantActionError."""
     if status.is_importing:
-        raise ActionRefusedError(labels.STILL_IMPORTING)
+        raise MerchantActionError(labels.STILL_IMPORTING)
     CatalogueSettings.objects.update_or_create(merchant=status.merchant, defaults={"offline": offline})
     whole_list.end_all_offers(merchant=status.merchant, now=now, reason=END_REASONS[offline])
 
@@ -61,16 +61,16 @@ def resume(status: MerchantStatus, *, now: datetime) -> None:
 
 
 def confirm_list(status: MerchantStatus, *, now: datetime) -> CatalogueFile:
-    """Imports the merchant's last list as today's. Raises ActionRefusedError."""
+    """Imports the merchant's last list as today's. Raises MerchantActionError."""
     last = status.imported
     assert last is not None
     if status.is_importing:
-        raise ActionRefusedError(labels.STILL_IMPORTING)
+        raise MerchantActionError(labels.STILL_IMPORTING)
     last.settings = None
     with transaction.atomic():
         file = files.copy(last, as_of=now, now=now, keeps_content=True, is_copy=False)
         if file is None:
-            raise ActionRefusedError(labels.CONTENT_GONE.format(shop=status.name))
+            raise MerchantActionError(labels.CONTENT_GONE.format(shop=status.name))
         files.queue_import(file)
     return file
 

@@ -7,11 +7,13 @@ import's time, so a long first list is estimated from a sample. In a later one, 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from django.conf import settings
 from django.db.models import Q
+from django.db.models.functions import Coalesce
 
 from pricing import labels as pricing_labels
 from pricing.catalogues.importing import diff
@@ -21,14 +23,16 @@ from pricing.catalogues.rows import example_offers
 from pricing.catalogues.rows.problems import describe_unclear
 from pricing.catalogues.rows.row_interpreter import RowInterpreter
 from pricing.catalogues.rows.row_source import CatalogueReader, asks_about_cases
+from pricing.constants import PRICE_CURRENCY
 from pricing.file_coverage import is_short_list
 from pricing.import_settings import ShortFileAnswer
 from pricing.listings import recording, state
 from pricing.listings.recording import FileContext, TriedListing
-from pricing.models import CatalogueFile, Listing
+from pricing.models import AnyOffer, CatalogueFile, Listing
 from pricing.money.amounts import format_money
 from pricing.names.listed import ListedPrice
 from pricing.previews import labels
+from pricing.price_rules import WineTerms, are_far_apart
 
 LONGEST_COUNTED = 2_000  # rows of a first list
 SAMPLE_ROWS = 400
@@ -203,8 +207,30 @@ class OfferCounter:
         may_stay = Q() if is_part or read_with.keeps_missing_rows else Q(in_file=False) | Q(is_sent_apart=True)
         staying = changes.read_listings(file.merchant_id, changes.IS_ON_SALE & may_stay)
         after = [*self._on_sale, *(each for source_id, each in staying.items() if source_id not in self._source_ids)]
+        held = _find_held(file.merchant_id, self._on_sale)
+        if held:
+            counts.without_offer.append({"reason": labels.HELD, "rows": len(held), "example": min(held.values())})
+            counts.offers -= len(held)
+
+        def select_online(listings: Iterable[changes.OnSale]) -> list[changes.OnSale]:
+            return [each for each in listings if (each.wine_id, each.terms) not in held]
+
         counts.changes = {}
-        changes.compare(counts.changes, self._listed_before.values(), after)
+        changes.compare(counts.changes, select_online(self._listed_before.values()), select_online(after))
+
+
+def _find_held(merchant_id: str, on_sale: Iterable[changes.OnSale]) -> dict[WineTerms, str]:
+    """Returns the names of the offers whose new price is so far from the last one that an operator has to check it."""
+    cheapest = changes.find_cheapest(on_sale)
+    offers = AnyOffer.objects.filter(merchant=merchant_id).order_by()
+    listed_price = Coalesce("case_price", "native_price", "price_usd")
+    held = {}
+    for wine_id, terms, currency, old in offers.values_list("wine", "terms", "native_currency", listed_price):
+        new = cheapest.get((wine_id, terms))
+        is_comparable = new is not None and new.currency == (currency or PRICE_CURRENCY)
+        if new and is_comparable and are_far_apart(new.price, old, factor=settings.FEED_HOLD_FACTOR):
+            held[wine_id, terms] = new.name
+    return held
 
 
 def _find_ids_with_zeros(merchant_id: str, source_ids: set[str]) -> dict[str, str]:

@@ -70,7 +70,7 @@ def read_listings(merchant_id: str, condition: Q) -> dict[str, OnSale]:
 
 def compare(changes: Changes, before: Iterable[OnSale], after: Iterable[OnSale]) -> None:
     """Adds to `changes` how two lists differ in the cheapest price of each wine on each set of terms."""
-    old_prices, new_prices = _find_cheapest(before), _find_cheapest(after)
+    old_prices, new_prices = find_cheapest(before), find_cheapest(after)
     for key, new in new_prices.items():
         old = old_prices.get(key)
         if old is None:
@@ -82,7 +82,7 @@ def compare(changes: Changes, before: Iterable[OnSale], after: Iterable[OnSale])
             _add(changes, GONE, old)
 
 
-def _find_cheapest(listings: Iterable[OnSale]) -> dict[WineTerms, OnSale]:
+def find_cheapest(listings: Iterable[OnSale]) -> dict[WineTerms, OnSale]:
     cheapest: dict[WineTerms, OnSale] = {}
     for listing in sorted(listings, key=lambda each: (each.currency, each.price)):
         cheapest.setdefault((listing.wine_id, listing.terms), listing)

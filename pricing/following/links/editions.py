@@ -97,7 +97,7 @@ class _Marks:
         return _WORD.findall(_COPY_AFTER_DATE.sub(self._take_version, text))
 
     def take_from_folders(self, path: str) -> list[str]:
-        """Also takes a folder whose whole name is a year."""
+        """Takes a folder whose whole name is a year too."""
         return self.take(_YEAR_FOLDER.sub(self._take_date, f"{path}/"))
 
     def _take_date(self, found: re.Match[str]) -> str:

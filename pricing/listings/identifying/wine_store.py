@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from hashlib import blake2b
@@ -80,6 +80,22 @@ def was_added_by(wine: KnownWine, merchant_id: str) -> bool:
 def list_near_names(wine: KnownWine, finding: FoundWine) -> list[NearName]:
     doubtful = [NearName(wine, other, is_remote=False) for other in finding.doubtful[:MAX_NEAR_NAMES]]
     return doubtful + [NearName(wine, other, is_remote=True) for other in finding.related[:MAX_NEAR_NAMES]]
+
+
+def choose_free_ids(changes: WineChanges, earlier_wines: Collection[KnownWine]) -> None:
+    """Gives each further new wine another ID while its own is taken, as `save_wines` would."""
+    taken = {wine.id for wine in earlier_wines}
+    waiting = [wine for wine in changes.new_wines if wine not in earlier_wines]
+    while waiting:
+        taken.update(Wine.objects.filter(pk__any_of=[wine.id for wine in waiting]).values_list("pk", flat=True))
+        namesakes = []
+        for wine in waiting:
+            if wine.id in taken:
+                wine.id = make_id(changes.new_wines[wine], wine.id)
+                namesakes.append(wine)
+            else:
+                taken.add(wine.id)
+        waiting = namesakes
 
 
 def save_wines(changes: WineChanges) -> None:

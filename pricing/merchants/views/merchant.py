@@ -50,7 +50,7 @@ def merchant_page(request: HttpRequest, merchant_id: str) -> HttpResponse:
     elif request.method == "POST":
         try:
             return _act(request, status, act) or redirect("list-merchant", merchant_id)
-        except (adding.DraftError, services.ActionRefusedError, sources.SourceRefusedError) as error:
+        except (adding.DraftError, services.MerchantActionError, sources.SourceRefusedError) as error:
             messages.error(request, str(error))
             return redirect("list-merchant", merchant_id)
 

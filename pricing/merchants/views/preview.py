@@ -22,7 +22,7 @@ from pricing.following.sources.access import log_action, may_upload, operator_pa
 from pricing.following.sources.selectors import describe_missing_worker
 from pricing.following.sources.views import CAN_SEE, SHOPS, ShopFlow
 from pricing.merchants import adding, labels, selectors, statuses
-from pricing.merchants.question_forms import NameForm, PreviewForms
+from pricing.merchants.question_forms import MerchantNameForm, PreviewForms
 from pricing.models import CatalogueFile, PriceSource
 from pricing.previews import drafts, publishing
 
@@ -158,7 +158,7 @@ def _take_answers(
             drafts.answer(file, forms.all_answers() if keeps_answers else {}, forms.asked() if keeps_answers else None)
             messages.info(request, labels.CHECK_OFFERS)
             return redirect(flow.preview, file.pk)
-        is_agreed = is_agreed and not NameForm(None, file=file).is_open()
+        is_agreed = is_agreed and not MerchantNameForm(None, file=file).is_open()
 
     answers, since = forms.changed_answers(), forms.since.changed_answer()
     if answers or since:

@@ -220,3 +220,11 @@ def test_the_address_of_the_admins_old_page_leads_to_the_questions_of_the_newest
 
     publish(page, **{"sheet0-unit": "case"})
     assert offers() == ["14.00 EUR included", "60.00 EUR included"]
+
+
+@pytest.mark.parametrize(("price", "dearer", "held"), [(599, 1, None), (600, 0, 1)])
+def test_a_price_that_the_import_will_hold_is_no_offer_and_no_change(operator, price, dearer, held):
+    publish(upload(operator, price_list(*STAYING, "Hollin Barolo 2019,60")))
+    preview = upload(operator, price_list(*STAYING, f"Hollin Barolo 2019,{price}"))
+    assert reasons(preview).get(preview_labels.HELD) == held
+    assert len(publish_as_shown(preview).get("Dearer", ())) == dearer
