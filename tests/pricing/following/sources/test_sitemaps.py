@@ -23,11 +23,12 @@ from pricing.following.sources.checks import check_source
 from pricing.following.sources.services import discard
 from pricing.listings.identifying.wines import describe
 from pricing.models import AnyOffer, Arrival, FetchHost, Listing, PriceSource, SitemapPage, Wine
+from pricing.previews import drafts
 from tests.helpers import cast
 from tests.helpers.catalogues.importing import shelf
 from tests.helpers.searches.shops import watch
 from tests.helpers.sources import sitemap_shops as shops
-from tests.helpers.sources.following import check, follow, preview, quoted, run_schedule
+from tests.helpers.sources.following import after_the_wait, check, follow, preview, quoted, run_schedule
 from tests.helpers.sources.sitemap_shops import index, offer, page, product, urlset
 from tests.helpers.sources.sitemap_visits import _without_child_processes, go_forward, pages_read, sell, stock
 
@@ -380,8 +381,13 @@ def read_one_page(site, source, settings):
 
 
 @pytest.mark.slow
-def test_a_list_confirms_only_the_offers_on_the_pages_that_were_read(site, settings):
-    source = follow(stock(site, 3))
+@pytest.mark.parametrize("tax", ["", "included"])
+def test_a_list_confirms_only_the_offers_on_the_pages_that_were_read(site, settings, tax):
+    source = preview(stock(site, 3))
+    drafts.answer_now(source.file, {"tax": tax})
+    services.follow(source=source, now=timezone.now())
+    after_the_wait(source)
+    assert set(AnyOffer.objects.values_list("tax", flat=True)) == {tax}
     go_forward(days=4)
     before = dict(AnyOffer.objects.values_list("wine", "seen_at"))
     read = read_one_page(site, source, settings)
