@@ -18,8 +18,8 @@ from pricing.following.sources import selectors as source_selectors
 from pricing.following.sources.selectors import ShopState, ShopStatus
 from pricing.merchants.adding import read_name
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant, PriceSource
+from pricing.previews import drafts, questions
 from pricing.previews import labels as preview_labels
-from pricing.previews import questions
 
 Status = CatalogueFile.Status
 Offline = CatalogueSettings.Offline
@@ -30,6 +30,7 @@ class MerchantStatus:
     """`shop` is the state of its shop or link, if one is or was followed.
 
     Of its own files, `last` is the newest, `imported` the newest that was imported, and `draft` one in preview.
+    `waiting_edition` is the new file at its link, if that waits for an operator.
     """
 
     merchant: Merchant
@@ -40,6 +41,7 @@ class MerchantStatus:
     last: CatalogueFile | None
     imported: CatalogueFile | None
     draft: CatalogueFile | None
+    waiting_edition: CatalogueFile | None
     may_send_parts: bool
     lacks_tax: bool
     failure: FailedWork | None  # of the last file's import
@@ -73,7 +75,7 @@ class MerchantStatus:
     @property
     def is_list_old(self) -> bool:
         """Returns whether its offers will end, or have ended, for lack of a new list."""
-        if self.imported is None or self.is_paused or self.offline:
+        if self.imported is None or self.is_paused or self.offline or self.waiting_edition:
             return False
         return timezone.now() - self.imported.received_at >= settings.MERCHANT_SILENCE_LIMIT / 2
 
@@ -83,12 +85,6 @@ class MerchantStatus:
             return []
         about_tax = [preview_labels.QUESTIONS["tax"]] if self.lacks_tax and self.last == self.imported else []
         return [*questions.list_of_published(self.last), *about_tax]
-
-    @property
-    def waiting_edition(self) -> CatalogueFile | None:
-        """Returns the new file at its link, if that waits for an operator."""
-        is_of_link = self.draft and self.source and self.draft.link_id == self.source.pk and not self.draft.is_copy
-        return self.draft if is_of_link else None
 
     @property
     def needs_answer(self) -> bool:
@@ -137,7 +133,7 @@ def with_status(merchants: Sequence[Merchant]) -> list[MerchantStatus]:
 
     statuses = []
     for merchant in merchants:
-        source, (last, imported, draft) = sources.get(merchant.pk), newest[merchant.pk]
+        source, (last, imported, draft, waiting_edition) = sources.get(merchant.pk), newest[merchant.pk]
         if source and not source.is_link:
             if _has_taken_over(source, draft or last):
                 source = None
@@ -152,6 +148,7 @@ def with_status(merchants: Sequence[Merchant]) -> list[MerchantStatus]:
             last=last,
             imported=imported,
             draft=draft,
+            waiting_edition=waiting_edition,
             may_send_parts=merchant.pk in in_doubt,
             lacks_tax=merchant.pk in without_tax,
             failure=files.find_import_failure(last) if last else None,
@@ -172,9 +169,11 @@ def find_file_to_answer(status: MerchantStatus) -> CatalogueFile | None:
 
 
 def _find_newest_files(merchant_ids: Sequence[str]) -> dict[str, list[CatalogueFile | None]]:
-    """Returns each merchant's last file, last imported file and draft."""
+    """Returns each merchant's last file, last imported file, draft and waiting edition."""
     sent = files.select_sent().exclude(coverage=Coverage.LATE)
-    kinds = (sent, sent.filter(status=Status.DONE), CatalogueFile.objects.filter(files.IS_DRAFT))
+    editions = drafts.select_of_links()
+    other_drafts = CatalogueFile.objects.filter(files.IS_DRAFT).exclude(pk__in=editions.values("pk"))
+    kinds = (sent, sent.filter(status=Status.DONE), other_drafts, editions)
     newest = [Subquery(kind.filter(merchant=OuterRef("pk")).order_by("-pk").values("pk")[:1]) for kind in kinds]
     rows = Merchant.objects.filter(pk__in=merchant_ids).values_list("pk", *newest)
     file_ids = {merchant_id: ids for merchant_id, *ids in rows}
