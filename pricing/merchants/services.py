@@ -52,10 +52,10 @@ def _take_offline(status: MerchantStatus, offline: Offline, now: datetime) -> No
 def resume(status: MerchantStatus, *, now: datetime) -> None:
     """Undoes `pause` and `remove`. Raises SourceRefusedError."""
     with transaction.atomic():
-        CatalogueSettings.objects.filter(merchant=status.merchant).update(offline="")
-        is_link_read_again = status.source is not None and not status.source.digest
-        if not (status.is_shop or is_link_read_again):
-            whole_list.bring_back(merchant=status.merchant, reasons=list(END_REASONS.values()), now=now)
+        if status.is_shop:
+            CatalogueSettings.objects.filter(merchant=status.merchant).update(offline="")
+        else:
+            whole_list.put_online(merchant=status.merchant, now=now)
         if status.source and not sources.resume(source=status.source):
             sources.follow(source=status.source, now=now)
 

@@ -130,6 +130,6 @@ def _review_last_edition(source: PriceSource, now: datetime) -> None:
     if last and last.link_id == source.pk and (failure := leases.describe_failure(last)):
         raise FileRefusedError(failure)
 
-    if source.failures:
+    if source.failures or source.succeeded_at is None:  # following a link again resets its failures
         whole_list.bring_back(merchant=source.merchant, reasons=[EndReason.SHOP_UNREADABLE], now=now)
     PriceSource.objects.filter(pk=source.pk).update(succeeded_at=now, failures=0, error="")

@@ -1,12 +1,19 @@
 """What an operator does with a merchant neither loses its link's new edition nor makes an old price look new."""
 
 import pytest
+from django.utils import timezone
 
-from pricing.models import PriceSource
-from tests.helpers.catalogues.uploading import press
+from pricing.following.sources import services as sources
+from pricing.models import AnyOffer, CatalogueSettings, PriceSource
+from tests.helpers.catalogues.importing import csv
+from tests.helpers.catalogues.uploading import press, upload
 from tests.helpers.catalogues.uploading import publish as publish_upload
 from tests.helpers.sources.linking import (
+    HEAD,
+    MEYNEY,
+    MONTROSE,
     add,
+    alarms,
     check_link,
     edition,
     let_pass,
@@ -57,3 +64,39 @@ def test_a_correction_in_preview_does_not_hide_a_waiting_edition(operator, hoste
     correction = press(open_merchant(operator), "Change answers").context["file"]
     page = open_merchant(operator)
     assert [f'/shops/lists/{pk}"' in page.text for pk in (waiting_id, correction.pk)] == [True, True]
+
+
+def test_the_offers_of_a_removed_link_return_with_their_old_date(operator, hosted):
+    let_pass(20)
+    remove_and_follow_again(operator)
+    ages = {(timezone.now() - offer.seen_at).days for offer in AnyOffer.objects.all()}
+    assert (prices(), ages) == ([32, 62, 155], {20})
+
+
+def test_the_offers_of_a_removed_link_return_however_it_is_followed_again(operator, hosted):
+    press(open_merchant(operator), "Pause merchant")
+    press(open_merchant(operator), "Remove merchant")
+    sources.follow(source=PriceSource.shops.get(), now=timezone.now())
+    assert (check_link().error, prices(), CatalogueSettings.objects.get().offline) == ("", [32, 62, 155], "")
+
+
+def test_the_offers_of_a_link_that_was_removed_while_it_failed_return_once_it_works(operator, hosted):
+    fail_for_a_week(hosted)
+    remove_and_follow_again(operator)
+    assert prices() == [32, 62, 155]
+
+
+def test_an_edition_that_waited_when_its_merchant_was_removed_waits_again(operator, hosted):
+    publish_upload(upload(operator, edition(58), merchant="Beta"))
+    hosted.body = edition(48, head=WITHOUT_VAT)
+    check_link()
+    remove_and_follow_again(operator)
+    assert len(alarms()) == 1
+
+
+def test_a_wine_that_left_the_list_while_its_link_failed_does_not_return(operator, hosted):
+    fail_for_a_week(hosted)
+    hosted.body = csv(f"{MONTROSE},155", f"{MEYNEY},32", head=HEAD)
+    check_link()
+    PriceSource.shops.update(failures=1)
+    assert (check_link().error, prices()) == ("", [32, 155])
