@@ -12,7 +12,7 @@ from django.db import transaction
 from pricing.listings import ending, state
 from pricing.listings.services import put_back_on_sale
 from pricing.listings.settling import lock_wines
-from pricing.models import AnyOffer, CatalogueSettings, Merchant
+from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant
 from pricing.offers.services import lapse_offers
 from pricing.sale_states import EndReason, SaleState
 
@@ -41,6 +41,9 @@ def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datet
     if is_too_old.exists():
         return
     ended = state.locking_rows().filter(merchant=merchant, reason__in=reasons, last_price__isnull=False)
+    lists = CatalogueFile.objects.filter(merchant=merchant, status=CatalogueFile.Status.DONE, is_copy=False)
+    if imported_at := lists.order_by("-pk").values_list("finished_at", flat=True).first():
+        ended = ended.exclude(in_file=False, state_since__lt=imported_at)  # such as those of its former shop
     with transaction.atomic():
         listings = list(ended)
         lock_wines(listing.wine_id for listing in listings)  # all at once, in their order
