@@ -12,7 +12,7 @@ from django.db import transaction
 from pricing.listings import ending, state
 from pricing.listings.services import put_back_on_sale
 from pricing.listings.settling import lock_wines
-from pricing.models import AnyOffer, CatalogueSettings, Merchant
+from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant
 from pricing.offers.services import lapse_offers
 from pricing.sale_states import EndReason, SaleState
 
@@ -28,12 +28,22 @@ def end_all_offers(*, merchant: Merchant, now: datetime, reason: EndReason = End
         return of_listings + lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, reason=reason, now=now)
 
 
+def put_online(*, merchant: Merchant, now: datetime) -> None:
+    """Undoes the pause or removal of a merchant with a list."""
+    with transaction.atomic():
+        CatalogueSettings.objects.filter(merchant=merchant).update(offline="")
+        bring_back(merchant=merchant, reasons=[EndReason.SHOP_PAUSED, EndReason.NO_LONGER_FOLLOWED], now=now)
+
+
 def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datetime) -> None:
     """Puts the listings on sale again that have ended for one of these reasons, unless their list is too old by now."""
     is_too_old = CatalogueSettings.objects.filter(merchant=merchant, as_of__lt=now - settings.MERCHANT_SILENCE_LIMIT)
     if is_too_old.exists():
         return
     ended = state.locking_rows().filter(merchant=merchant, reason__in=reasons, last_price__isnull=False)
+    lists = CatalogueFile.objects.filter(merchant=merchant, status=CatalogueFile.Status.DONE, is_copy=False)
+    if imported_at := lists.order_by("-pk").values_list("finished_at", flat=True).first():
+        ended = ended.exclude(in_file=False, state_since__lt=imported_at)  # such as those of its former shop
     with transaction.atomic():
         listings = list(ended)
         lock_wines(listing.wine_id for listing in listings)  # all at once, in their order
