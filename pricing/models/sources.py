@@ -134,7 +134,7 @@ class PriceSource(models.Model):
         editable=False,
         help_text="It has no sitemap, so its links lead us to its pages.",
     )
-    preview = models.JSONField(null=True, editable=False)
+    preview = models.JSONField(null=True, editable=False)  # Remove after 0.16.0: 0.15.0 keeps a shop's preview here.
     product = models.JSONField(null=True, editable=False, help_text="What was last read on a bottle’s page.")
     is_blocked = models.BooleanField(
         default=False, db_default=False, editable=False, help_text="An operator has stopped this bottle’s page."
