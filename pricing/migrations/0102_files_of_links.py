@@ -3,9 +3,10 @@
 from django.db import migrations
 
 MARK = """
-UPDATE pricing_cataloguefile file SET link_id = source.id, settings = file.settings || '{"link": true}'
+UPDATE pricing_cataloguefile file SET link_id = source.id
 FROM pricing_pricesource source
 WHERE source.kind = 'feed' AND file.merchant_id = source.merchant_id AND file.settings -> 'source' = to_jsonb(source.id)
+  AND file.finished_at IS NOT NULL
 """
 
 

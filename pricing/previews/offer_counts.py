@@ -31,6 +31,7 @@ from pricing.listings.recording import FileContext, TriedListing
 from pricing.models import AnyOffer, CatalogueFile, Listing
 from pricing.money.amounts import format_money
 from pricing.names.listed import ListedPrice
+from pricing.names.shop_names import is_producer
 from pricing.previews import labels
 from pricing.price_rules import WineTerms, are_far_apart
 
@@ -146,8 +147,15 @@ class OfferCounter:
             return
         self._offers.add((listing.wine_id, listing.terms))
         if len(self._examples) < MAX_EXAMPLES:
-            price = format_money(listing.price, listing.currency) if listing.currency else str(listing.price)
-            self._examples.append({"name": listing.name, "price": price})
+            self._add_example(listing, row)
+
+    def _add_example(self, listing: changes.OnSale, row: RawRow) -> None:
+        """Leaves out the shop's own name, which many shops give as the vendor of all their wines."""
+        name = listing.name
+        if not is_producer(row.producer, shop=self._file.merchant.name):
+            name = name.removeprefix(f"{row.producer} ")
+        price = format_money(listing.price, listing.currency) if listing.currency else str(listing.price)
+        self._examples.append({"name": name, "price": price})
 
     def _count_reason(self, reason: str, row: RawRow) -> None:
         is_set_aside = reason in REASONS_TO_SET_ASIDE

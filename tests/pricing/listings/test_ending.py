@@ -50,7 +50,7 @@ def test_an_older_file_does_not_give_the_offer_of_a_product_to_a_dearer_one(merc
 def test_a_missing_listing_keeps_its_price_unless_a_new_id_has_its_title(merchant, wine, title, offer):
     record_rows(merchant, sent(25))
     record_rows(merchant, sent(30, title, id_="2", minutes=1))
-    file = CatalogueFile(merchant=merchant, as_of=at(2), settings=ImportSettings(absent="keep"))
+    file = CatalogueFile.objects.create(merchant=merchant, as_of=at(2), settings=ImportSettings(absent="keep"))
     missing_rows.end_absent(file, ["1"], now=NOW)
     assert only_offer() == offer
 

@@ -296,3 +296,10 @@ def test_the_command_leaves_nothing_behind_if_there_is_no_list(open_shop: OpenSh
     with pytest.raises(CommandError, match="three capital letters"):
         command("https://shop.example", "--currency", "euro")
     assert not PriceSource.objects.exists()
+
+
+@pytest.mark.slow
+def test_a_preview_does_not_take_the_shop_for_the_producer(open_shop: OpenShop) -> None:
+    shop = open_shop(count=1)
+    found = preview(shop).file.preview["found"]
+    assert [example["name"] for example in found["counts"]["examples"]] == [shop.bottles[0].title]
