@@ -49,5 +49,5 @@ STILL_IMPORTING = "Nothing has changed, because a list is being imported. Try ag
 PAUSED = "{shop} is paused."
 RESUMED = "{shop} is no longer paused or removed."
 REMOVED = "{shop} was removed. You’ll find it under “removed merchants”."
-LINK_REMOVED = "We no longer check the link. The merchant’s offers stay."
+LINK_REMOVED = "We no longer check the link."
 LIST_CONFIRMED = "The prices of “{name}” now count from today."

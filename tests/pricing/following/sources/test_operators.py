@@ -301,5 +301,6 @@ def test_the_command_leaves_nothing_behind_if_there_is_no_list(open_shop: OpenSh
 @pytest.mark.slow
 def test_a_preview_does_not_take_the_shop_for_the_producer(open_shop: OpenShop) -> None:
     shop = open_shop(count=1)
-    found = preview(shop).file.preview["found"]
-    assert [example["name"] for example in found["counts"]["examples"]] == [shop.bottles[0].title]
+    shop.bottles.append(ShopBottle("Château Meyney 2019", "39.00"))
+    examples = preview(shop).file.preview["found"]["counts"]["examples"]
+    assert [example["name"] for example in examples] == ["Domaine Essai Cuvée 1 2019", "Château Meyney 2019"]
