@@ -1,5 +1,6 @@
 """Offers and alerts show what the shop calls the wine."""
 
+import re
 from datetime import timedelta
 
 import pytest
@@ -24,6 +25,7 @@ def test_each_offer_has_the_title_of_its_cheapest_listing():
     sell("a", {TITLE: 100, f"{TITLE} 75cl": 95, f"{TITLE} In Bond": 80})
     sell("b", {"LESTAGE 2016 | Famille Corvel": 110})
     offers = words(f"/wines/{wine_of(TITLE).pk}").partition("Offers")[2]
+    offers = re.sub("Product code: .*? (?=In stock)", "", offers)  # these offers have no links
     assert f"Shop a “{TITLE} 75cl” In stock" in offers
     assert f"Shop a “{TITLE} In Bond” In stock" in offers
     assert "Shop b “LESTAGE 2016” by Famille Corvel In stock" in offers
