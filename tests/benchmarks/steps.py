@@ -84,8 +84,9 @@ def measure_cellar(site: MeasuredSite, rows: list[Row], count: int) -> Seconds:
         repeat = number // len(names)
         vintage = str(2012 - repeat) if repeat else row["vintage"]
         wine = {"Wine": row["name"], "Producer": row.get("producer", ""), "Vintage": vintage}
-        bottles.append(wine | {"Quantity": "1", "Price paid": row["price"], "Location": f"Rack {number // 50}"})
-    return site.measure("cellar", site.write(bottles)) | site.measure("cellar-worker")
+        wine |= {"Size": "750 ml", "Quantity": "1"}  # without a size, a name with “6x75cl” counts as six bottles
+        bottles.append(wine | {"Price paid": row["price"], "Location": f"Rack {number // 50}"})
+    return site.measure("cellar", site.write(bottles)) | site.measure("cellar-worker") | site.measure("cellar-undo")
 
 
 def read_rows(names: Path | None, count: int) -> list[Row]:

@@ -9,7 +9,7 @@ import os
 import sys
 import time
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -33,6 +33,7 @@ from tests.benchmarks.process import cpu_seconds
 from tests.helpers import cast
 from tests.helpers.catalogues import uploading
 from winecellar.accounts.models import User
+from winecellar.cellars.models import Import
 
 HOUR = 3_600
 REQUESTS = 25  # of each kind in a turn
@@ -135,15 +136,32 @@ def run_subscriptions() -> None:
         drain(seconds=HOUR)
 
 
+def request_page(name: str, send: Callable[[], Any]) -> Any:
+    """Sends a request of a cellar's import, and lets the worker take its step if it was left to that."""
+    with step(name):
+        page = send()
+    assert page.status_code == 200
+    if page.request["PATH_INFO"] != "/cellar/import/waiting":
+        return page
+    with step(f"{name}: the worker"):
+        from winecellar.cellars.import_steps import take_step  # another checkout may lack it
+        from winecellar.cellars.models import ImportStep
+
+        take_step.call(ImportStep.objects.values_list("pk", flat=True).get())
+    with step(f"{name}: the next page"):
+        return page.client.get("/cellar/import/waiting", follow=True)
+
+
 def import_cellar(path: str) -> None:
-    """Follows the redirects, as a browser does. No worker runs meanwhile."""
+    """Follows the redirects, as a browser does. The rows are described only afterwards."""
     client = sign_in()
-    for page in ("/cellar", "/cellar/import"):
-        client.get(page)
-    with step("uploading, with the preview"), Path(path).open("rb") as file:
-        [(preview, _)] = client.post("/cellar/import", {"file": file}, follow=True).redirect_chain
-    with step("confirming, with the next page"):
-        assert client.post(f"{preview}/apply", follow=True).status_code == 200
+    for address in ("/cellar", "/cellar/import"):
+        client.get(address)
+    with Path(path).open("rb") as file:
+        page = request_page("uploading", lambda: client.post("/cellar/import", {"file": file}, follow=True))
+    preview = page.request["PATH_INFO"]
+    request_page("the page of columns", lambda: client.get(f"{preview}/columns"))
+    request_page("confirming", lambda: client.post(f"{preview}/apply", follow=True))
 
 
 def finish_cellar() -> None:
@@ -151,6 +169,14 @@ def finish_cellar() -> None:
         drain(seconds=HOUR)
     with step("the job match-bottles"):
         run_job("match-bottles")
+
+
+def undo_cellar_import() -> None:
+    imported = Import.objects.only("cellar").get()
+    client = Client(SERVER_NAME="localhost")
+    client.force_login(imported.cellar.owner)
+    request_page("the cellar", lambda: client.get("/cellar"))
+    request_page("undoing", lambda: client.post(f"/cellar/imports/{imported.pk}/undo", follow=True))
 
 
 def main(name: str, *arguments: str) -> None:
@@ -169,6 +195,8 @@ def main(name: str, *arguments: str) -> None:
         run_subscriptions()
     elif name == "cellar":
         import_cellar(*arguments)
+    elif name == "cellar-undo":
+        undo_cellar_import()
     else:
         finish_cellar()
 

@@ -8,6 +8,7 @@
 5. `apply/` writes the new bottles and the accepted differences, and notes the values that it replaces.
 6. `undo.py` restores those values, and `undo_notes.py` those of the diary.
 
+`cellars/import_steps.py` calls steps 4 to 6 for a request, or leaves them to a worker if they are long.
 `plan.py` takes the first three steps. It runs again for the fifth, since the cellar may have changed by then.
 `export.py` and `own_format.py` write a file that imports without loss. Its `checksums.py` show what was edited.
 """

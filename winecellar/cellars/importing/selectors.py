@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from datetime import datetime
+from typing import Any, NamedTuple
 
 from django.db.models import Case, F, Q, QuerySet, TextField, Value, When
 from django.db.models.expressions import Combinable
@@ -12,6 +13,8 @@ from pricing.models import Wine
 from winecellar.cellars.bottle_fields import FIELDS, NO_WINE
 from winecellar.cellars.bottle_names import name_with_vintage
 from winecellar.cellars.models import Cellar, Import
+from winecellar.cellars.valuation.values_now import sum_worth
+from winecellar.cellars.valuation.worth import Worth
 
 
 def select_details() -> list[Combinable]:
@@ -33,6 +36,19 @@ def select_imports(cellar: Cellar) -> QuerySet[Import]:
     confirmed = Q(cellar=cellar) & ~is_preview
     own_preview = Q(cellar=cellar.preview_cellar_id) & is_preview
     return Import.objects.filter(confirmed | own_preview)
+
+
+def read_report(cellar: Cellar, import_: Import, *, user_id: int) -> dict[str, Any]:
+    """Returns the report without another member's alerts, which are personal."""
+    report = dict(import_.report)
+    if report.get("alerts_for", cellar.owner_id) != user_id:
+        report.pop("alerts", None)
+    return report
+
+
+def sum_imported(cellar: Cellar, import_: Import, *, now: datetime) -> Worth:
+    ids = import_.bottles.filter(quantity__gt=0).values_list("pk", flat=True)
+    return sum_worth(cellar, now=now, ids=ids)
 
 
 class MemberQuestion(NamedTuple):

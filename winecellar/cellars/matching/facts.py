@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
@@ -33,6 +35,7 @@ VERSION = f"{RULES}{VERSION_TAG}{KNOWLEDGE_TAG}"
 DUE = 0  # as a `matched_version`
 
 Rows = TypeVar("Rows")
+_row_limit: ContextVar[int | None] = ContextVar("row_limit", default=None)
 
 # The entries of a bottle are described together with it. Counting first is faster, since mostly nothing is missing.
 FIND_UNDESCRIBED = """
@@ -69,6 +72,19 @@ class Undescribed(NamedTuple):
     bottle_ids: list[int]
     note_ids: list[int]
 
+    @property
+    def rows(self) -> int:
+        return len(self.bottle_ids) + len(self.note_ids)
+
+
+class ManyUndescribedError(Exception):
+    """Cellars lack the facts of more rows than the caller can wait for."""
+
+    def __init__(self, cellar_ids: Collection[int], rows: int) -> None:
+        super().__init__(rows)
+        self.cellar_ids = cellar_ids
+        self.rows = rows
+
 
 class BottleSources(NamedTuple):
     """All that the facts of some bottles follow from."""
@@ -78,12 +94,25 @@ class BottleSources(NamedTuple):
     maker: FactMaker
 
 
+@contextmanager
+def describing_at_most(rows: int) -> Iterator[None]:
+    """Makes `describe_cellars` raise ManyUndescribedError within the block if it would have to describe more."""
+    token = _row_limit.set(rows)
+    try:
+        yield
+    finally:
+        _row_limit.reset(token)
+
+
 def describe_cellars(cellar_ids: Collection[int], *, newest_first: bool = False) -> None:
     """Works out the facts that the bottles and notes in these cellars lack: 1 query if there are none.
 
     Looks for the wines of only the newest notes, and leaves the others to the job `match-bottles`.
     """
     missing = find_undescribed(cellar_ids)
+    limit = _row_limit.get()
+    if limit is not None and missing.rows > limit:
+        raise ManyUndescribedError(cellar_ids, missing.rows)
     for chunk in sorted(in_chunks(missing.bottle_ids), reverse=newest_first):
         still_missing = set(chunk).intersection(missing.bottle_ids)
         describe_bottles(still_missing)
@@ -100,8 +129,7 @@ def find_undescribed(cellar_ids: Collection[int]) -> Undescribed:
 
 def has_many_undescribed(cellar_id: int) -> bool:
     """Returns whether a page that reads the cellar's facts would keep its reader waiting."""
-    missing = find_undescribed([cellar_id])
-    return len(missing.bottle_ids) + len(missing.note_ids) > ROWS_PER_TRANSACTION
+    return find_undescribed([cellar_id]).rows > ROWS_PER_TRANSACTION
 
 
 def describe_bottles(bottle_ids: Collection[int]) -> None:

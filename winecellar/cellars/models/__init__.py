@@ -3,6 +3,7 @@
 from winecellar.cellars.models.cellars import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.models.facts import RowFacts
 from winecellar.cellars.models.household import MAX_NAME_LENGTH, Author, Departure, Invitation, Membership
+from winecellar.cellars.models.import_steps import ImportStep
 from winecellar.cellars.models.json_links import JsonLink
 from winecellar.cellars.models.photos import BottlePhoto, LabelPhoto
 from winecellar.cellars.models.valuations import (
@@ -24,6 +25,7 @@ __all__ = [
     "Departure",
     "FrozenPrice",
     "Import",
+    "ImportStep",
     "Invitation",
     "JsonLink",
     "LabelPhoto",

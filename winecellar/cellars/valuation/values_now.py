@@ -40,13 +40,14 @@ FROM (
 ORDER BY {BEST_PRICE_FIRST}
 LIMIT 1
 """  # noqa: S608  (constants)
-# The bottles with these IDs, or else all that are in the cellar.
+# The bottles with these IDs, or else all that are in the cellar. Postgres hashes the IDs only if they have its type.
 PRICED_BOTTLES = f"""
 (SELECT %(currency)s::text AS currency, %(scales_by_size)s AS scales_by_size, %(owner)s::bigint AS owner_id) c
 {JOIN_SHOPPER}
 CROSS JOIN (SELECT %(rates)s::jsonb AS rates, %(per_usd)s::numeric AS per_usd) rate
 JOIN cellars_bottle b
-  ON b.cellar_id = %(cellar)s AND CASE WHEN %(ids)s::bigint[] IS NULL THEN b.quantity > 0 ELSE b.id = ANY(%(ids)s) END
+  ON b.cellar_id = %(cellar)s
+ AND CASE WHEN %(ids)s::bigint[] IS NULL THEN b.quantity > 0 ELSE b.id = ANY (%(ids)s::bigint[]) END
 LEFT JOIN LATERAL ({PRICE_OF_WINE}) p ON true
 """
 VALUED_BOTTLES = select_values(

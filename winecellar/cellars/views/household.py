@@ -14,13 +14,14 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from security.sent_forms import shown_once
 from winecellar.cellars.bottles import labels as cellar_labels
 from winecellar.cellars.bottles.services import CellarRefusedError
-from winecellar.cellars.household import copies, departures, invitations, labels, members
+from winecellar.cellars.household import departures, invitations, labels, members
 from winecellar.cellars.household.forms import NameForm
 from winecellar.cellars.household.selectors import describe_own_cellar, load_household
-from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
+from winecellar.cellars.import_steps import Kind
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.user_cellars import find_own_cellar
 from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar, signed_in_user
+from winecellar.cellars.views.import_steps import after_last_step, follow, start
 from winecellar.config.published_key import is_local
 
 
@@ -119,17 +120,13 @@ def leave(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 
 @own_cellar
 @require_POST
+@after_last_step
 def copy_own_bottles(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     """Previews an import of the member's own cellar into the shared one."""
     own = find_own_cellar(signed_in_user(request).pk)
     if own == cellar:
         raise Http404("This user has joined no cellar")
-    try:
-        import_ = copies.preview_own_cellar(shared=cellar, own=own, now=timezone.now())
-    except UnreadableCellarFileError as error:
-        messages.error(request, str(error))
-        return redirect("household")
-    return redirect("import", pk=import_.pk)
+    return follow(request, cellar, start(request, cellar, Kind.PREVIEW_OWN))
 
 
 @own_cellar

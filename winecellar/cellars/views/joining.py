@@ -17,13 +17,14 @@ from django.views.decorators.http import require_http_methods
 from security import rate_limits
 from winecellar.accounts.forms import SignUpForm
 from winecellar.accounts.models import User
-from winecellar.cellars.bottles.services import CellarRefusedError
-from winecellar.cellars.household import copies, invitations, labels, members
+from winecellar.cellars.bottles.services import CellarRefusedError, get_or_create_cellar
+from winecellar.cellars.household import invitations, labels, members
 from winecellar.cellars.household.forms import NameForm, NewMemberForm
 from winecellar.cellars.household.selectors import describe_own_cellar
-from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.models import Invitation
+from winecellar.cellars.import_steps import Kind
+from winecellar.cellars.models import ImportStep, Invitation
 from winecellar.cellars.views.helpers import FORM_METHODS
+from winecellar.cellars.views.import_steps import follow, start
 
 
 @sensitive_post_parameters("password1")
@@ -64,19 +65,9 @@ def _join_as_user(request: HttpRequest, invitation: Invitation, user: User) -> H
 
 
 def _bring_own_cellar(request: HttpRequest, user: User) -> HttpResponse:
-    try:
-        import_ = copies.bring_own_cellar(user_id=user.pk, now=timezone.now())
-    except (UnreadableCellarFileError, CellarRefusedError) as error:
-        messages.error(request, labels.NOT_BROUGHT.format(reason=error))
-        return redirect("household")
-    if copies.needs_answer(import_):
-        messages.info(request, labels.BROUGHT_AFTER_ANSWER)
-        return redirect("import", pk=import_.pk)
-    if import_.report["rejected"]:
-        messages.error(request, labels.BROUGHT_IN_PART)
-        return redirect("import", pk=import_.pk)
-    messages.success(request, labels.BROUGHT)
-    return redirect("cellar")
+    ImportStep.objects.filter(user=user).delete()  # it was about the cellar that the user has given up
+    cellar = get_or_create_cellar(user_id=user.pk, now=timezone.now())
+    return follow(request, cellar, start(request, cellar, Kind.BRING_OWN))
 
 
 def _join_as_visitor(request: HttpRequest, invitation: Invitation) -> HttpResponse:

@@ -7,11 +7,14 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
 from security import rate_limits
+from winecellar.cellars.importing.apply.tasks import ask_to_prepare
 from winecellar.cellars.json_link import labels
 from winecellar.cellars.json_link.document import describe_cellar
 from winecellar.cellars.json_link.services import find_linked_cellar
+from winecellar.cellars.matching.facts import ManyUndescribedError
 
 RETRY_AFTER_SECONDS = 600
+PREPARING_SECONDS = 60
 MAX_ID_DIGITS = 18
 
 
@@ -36,4 +39,9 @@ def _respond(request: HttpRequest, key: str) -> JsonResponse:
     if not after.isdecimal() or len(after) > MAX_ID_DIGITS:
         return JsonResponse({"error": labels.INVALID_AFTER}, status=400)
     link = settings.SITE_URL + request.path
-    return JsonResponse(describe_cellar(cellar, link=link, after=int(after), now=timezone.now()))
+    try:
+        return JsonResponse(describe_cellar(cellar, link=link, after=int(after), now=timezone.now()))
+    except ManyUndescribedError:
+        ask_to_prepare(cellar.pk)
+        headers = {"Retry-After": str(PREPARING_SECONDS)}
+        return JsonResponse({"error": labels.PREPARING}, status=503, headers=headers)

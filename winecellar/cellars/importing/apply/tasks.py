@@ -6,9 +6,11 @@ site expects one row in the cellar, and joins all its rows with each other. Each
 
 from __future__ import annotations
 
+from jobs.failed_work import list_queued, select_dead_letters
 from jobs.lib.database import execute
 from jobs.tasks import task_options
 from jobs.tasks.api import task
+from jobs.tasks.work import work_of_task
 from winecellar.cellars.importing.parsed_rows import ParsedFile
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.matching.links import match_due_in_cellar
@@ -20,6 +22,17 @@ def prepare_pages_after(parsed: ParsedFile, cellar_id: int) -> None:
     """Enqueues the task if the file is large. The web server's database role may not analyse tables itself."""
     if len(parsed.lots) + len(parsed.consumed) + len(parsed.notes) >= MANY_ROWS:
         prepare_pages.enqueue(cellar_id)
+
+
+def ask_to_prepare(cellar_id: int) -> bool:
+    """Enqueues the task unless it is under way. Returns False if it has failed, and waits for an operator."""
+    work = work_of_task(prepare_pages, cellar_id)
+    if list_queued(work):
+        return True
+    if select_dead_letters(work).filter(decision="").exists():
+        return False
+    prepare_pages.enqueue(cellar_id)
+    return True
 
 
 @task

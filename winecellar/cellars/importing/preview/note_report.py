@@ -10,22 +10,23 @@ from pricing.names.display_names import with_producer
 from pricing.regions.dates import format_date
 from winecellar.cellars.bottle_names import name_with_vintage
 from winecellar.cellars.importing.note_changes import NoteChanges
+from winecellar.cellars.importing.preview.sections import NoteCounts
 from winecellar.cellars.note_fields import NoteDetails, format_verdict
 
 SHOWN_NOTES = 20
 SHOWN_CHARACTERS = 200
 
 
-def report_notes(changes: NoteChanges) -> dict[str, Any]:
+def report_notes(changes: NoteChanges) -> NoteCounts:
     new = [*changes.new, *changes.joining.values()]
-    return {
-        "notes": len(new),
-        "notes_joining": len(changes.joining),
-        "notes_there": changes.existing,
-        "notes_different": changes.different,
-        "notes_marked": len(changes.marked),
-        "first_notes": [_describe(note) for note in new[:SHOWN_NOTES]],
-    }
+    return NoteCounts(
+        notes=len(new),
+        notes_joining=len(changes.joining),
+        notes_there=changes.existing,
+        notes_different=changes.different,
+        notes_marked=len(changes.marked),
+        first_notes=[_describe(note) for note in new[:SHOWN_NOTES]],
+    )
 
 
 def _describe(note: NoteDetails) -> dict[str, Any]:

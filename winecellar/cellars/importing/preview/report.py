@@ -22,10 +22,20 @@ from winecellar.cellars.importing.compare.differences import (
 )
 from winecellar.cellars.importing.entry_changes import EntryDifference
 from winecellar.cellars.importing.match import identify
-from winecellar.cellars.importing.parsed_rows import CellarSheetSummary, SkippedRow
+from winecellar.cellars.importing.parsed_rows import CellarSheetSummary, ParsedFile, SkippedRow
 from winecellar.cellars.importing.plan import Plan
 from winecellar.cellars.importing.preview.entry_report import describe_entry_difference
 from winecellar.cellars.importing.preview.note_report import report_notes
+from winecellar.cellars.importing.preview.sections import (
+    DifferenceList,
+    FileCounts,
+    HeldBottleCounts,
+    NewBottles,
+    ReadingQuestions,
+    UnmatchedWines,
+    UnusedRows,
+    WishList,
+)
 from winecellar.cellars.importing.read.column_kinds import LABELS
 from winecellar.cellars.importing.read.words import Use
 from winecellar.cellars.my_wines.edit_labels import describe_copies
@@ -42,82 +52,132 @@ FOLLOWED = {*NAME.fields, *WINDOW.fields, *ESTIMATE.fields}  # other purchases f
 
 
 def make_report(plan: Plan, differences: Sequence[Difference], entries: Sequence[EntryDifference]) -> dict[str, Any]:
-    """Returns the report of what an import changes, ready to store as JSON.
+    """Returns the report of what an import changes, ready to store as JSON. It has the fields of all its sections."""
+    sections = (
+        _report_file(plan.parsed),
+        _report_new_bottles(plan),
+        _report_held_bottles(plan, differences),
+        _report_differences(plan, differences, entries),
+        _report_unmatched_wines(plan),
+        _report_wishes(plan.parsed),
+        _report_unused_rows(plan.parsed),
+        _report_questions(plan),
+        report_notes(plan.notes),
+    )
+    report: dict[str, Any] = {}
+    for section in sections:
+        report |= vars(section)
+    return report
 
-    The numbers count bottles, except `rows`, `rejected`, `skipped`, `wishes`, `unknown` and `paid` (money). `refreshed`
-    counts the changes that need no question.
-    """
-    parsed, changes, wines = plan.parsed, plan.changes, plan.wines
-    in_cellar = [lot for lot in changes.new if lot.quantity]
+
+def _report_file(parsed: ParsedFile) -> FileCounts:
+    return FileCounts(
+        table=parsed.table,
+        rows=parsed.rows,
+        bottles=parsed.bottles,
+        undated=parsed.undated,
+        finished=len(parsed.finished),
+        has_only_notes=bool(parsed.notes) and not (parsed.lots or parsed.consumed),
+    )
+
+
+def _report_new_bottles(plan: Plan) -> NewBottles:
+    lots = [lot for lot in plan.changes.new if lot.quantity]
     paid: dict[str, Decimal] = defaultdict(Decimal)
-    for lot in in_cellar:
+    for lot in lots:
         if lot.details.paid:
             paid[lot.details.paid_currency] += lot.details.paid * lot.quantity
-    unknown = {
-        name_with_vintage(bottle.name, bottle.vintage, non_vintage=bottle.non_vintage): None
-        for bottle in dict.fromkeys(identify(lot.details) for lot in changes.new if not lot.chosen_wine)
-        if bottle not in wines.matches and bottle not in wines.guesses and bottle not in wines.suggestions
-    }
+    first_lots = lots[:MAX_REPORTED_ROWS]
+    return NewBottles(
+        new=sum(lot.quantity for lot in lots),
+        ordered=sum(lot.on_order for lot in plan.changes.new),
+        matched=sum(lot.quantity for lot in lots if plan.find_match(lot.details)),
+        without_price=sum(lot.quantity for lot in lots if not lot.details.paid),
+        with_value=sum(lot.quantity for lot in lots if lot.details.imported_value),
+        paid={currency: str(amount) for currency, amount in sorted(paid.items())},
+        lots=len(lots),
+        first_lots=[[_name(lot.details), lot.quantity, _format(lot.details, "paid")] for lot in first_lots],
+    )
+
+
+def _report_held_bottles(plan: Plan, differences: Sequence[Difference]) -> HeldBottleCounts:
+    changes = plan.changes
     consumed = sum(each.kind is DifferenceKind.CONSUMED for each in differences)
     revalued = {refresh["id"] for refresh in plan.refreshes if "imported_value" in refresh["after"]}
+    return HeldBottleCounts(
+        there=changes.existing,
+        gone=changes.gone,
+        gone_on_both_sides=changes.gone_on_both_sides,
+        arrived=_count(differences, DifferenceKind.ARRIVED),
+        more=_count(differences, DifferenceKind.MORE) + _count(differences, DifferenceKind.BOUGHT_AGAIN),
+        fewer=_count(differences, DifferenceKind.FEWER),
+        taken_out=_count(differences, DifferenceKind.CONSUMED),
+        changed=len({each.row.id for each in differences if each.kind is DifferenceKind.CHANGED}),
+        revalued=sum(row.bottles for row in plan.held if row.id in revalued),
+        refreshed=len(plan.refreshes),
+        history=consumed + len(changes.noted) + sum(len(lot.entries) for lot in changes.new),
+        noted=len(changes.noted),
+    )
+
+
+def _report_differences(
+    plan: Plan, differences: Sequence[Difference], entries: Sequence[EntryDifference]
+) -> DifferenceList:
     bought_again = [each for each in differences if each.kind is DifferenceKind.BOUGHT_AGAIN]
     of_bottles = [each for each in differences if each.kind is not DifferenceKind.BOUGHT_AGAIN]
     of_bottles.sort(key=lambda each: list(DifferenceKind).index(each.kind))
     listed: list[Difference | EntryDifference] = [*of_bottles, *entries]
     listed.sort(key=_rank)
-    return {
-        "table": parsed.table,
-        "rows": parsed.rows,
-        "bottles": parsed.bottles,
-        "new": sum(lot.quantity for lot in in_cellar),
-        "there": changes.existing,
-        "gone": changes.gone,
-        "ordered": sum(lot.on_order for lot in changes.new),
-        "arrived": _count(differences, DifferenceKind.ARRIVED),
-        "more": _count(differences, DifferenceKind.MORE) + _count(differences, DifferenceKind.BOUGHT_AGAIN),
-        "changed": len({each.row.id for each in differences if each.kind is DifferenceKind.CHANGED}),
-        "changed_entries": len({each.stored or each for each in entries}),
-        "unselected": len(changes.differences) + len(plan.entry_differences) - len(differences) - len(entries),
-        "gone_on_both_sides": changes.gone_on_both_sides,
-        "bought_again": [_describe(each) for each in bought_again[:MAX_BOUGHT_AGAIN]],
-        "fewer": _count(differences, DifferenceKind.FEWER),
-        "taken_out": _count(differences, DifferenceKind.CONSUMED),
-        "history": consumed + len(changes.noted) + sum(len(lot.entries) for lot in changes.new),
-        "noted": len(changes.noted),
-        "matched": sum(lot.quantity for lot in in_cellar if plan.find_match(lot.details)),
-        "without_price": sum(lot.quantity for lot in in_cellar if not lot.details.paid),
-        "with_value": sum(lot.quantity for lot in in_cellar if lot.details.imported_value),
-        "revalued": sum(row.bottles for row in plan.held if row.id in revalued),
-        "refreshed": len(plan.refreshes),
-        "undated": parsed.undated,
-        "finished": len(parsed.finished),
-        "paid": {currency: str(amount) for currency, amount in sorted(paid.items())},
-        "differences": [_describe(each) for each in listed[:MAX_DIFFERENCES]],
-        "unlisted": [each.id for each in listed[MAX_DIFFERENCES:] if not each.doubt],
-        "difference_count": len(listed),
-        "changes_shared_facts": any(not FOLLOWED.isdisjoint(each.values) for each in differences),
-        "common_wines": list(plan.common_wines.items()),
-        "questions": parsed.questions[:MAX_QUESTIONS],
-        "sheets": list(_describe_sheets(parsed.sheets)),
-        "lots": len(in_cellar),
-        "first_lots": [
-            [_name(lot.details), lot.quantity, _format(lot.details, "paid")] for lot in in_cellar[:MAX_REPORTED_ROWS]
-        ],
-        "wishes": len(parsed.wishes),
-        "wished_wines": [
-            [_name(wish), wish.paid and _format(wish, "paid")] for wish in parsed.wishes[:MAX_REPORTED_ROWS]
-        ],
-        "rejected": len(parsed.rejected),
-        "rejected_rows": _list_rows(parsed.rejected),
-        "skipped": len(parsed.skipped),
-        "skipped_rows": _list_rows(parsed.skipped),
-        "left_out": [[column, each.rows, each.line, each.reason] for column, each in parsed.left_out.items()],
-        "suggestions": [[*bottle, wine_ids] for bottle, wine_ids in wines.suggestions.items()],
-        "unknown": len(unknown),
-        "unknown_wines": list(unknown)[:MAX_REPORTED_ROWS],
-        "has_only_notes": bool(parsed.notes) and not (parsed.lots or parsed.consumed),
-        **report_notes(plan.notes),
+    offered = len(plan.changes.differences) + len(plan.entry_differences)
+    return DifferenceList(
+        differences=[_describe(each) for each in listed[:MAX_DIFFERENCES]],
+        unlisted=[each.id for each in listed[MAX_DIFFERENCES:] if not each.doubt],
+        difference_count=len(listed),
+        bought_again=[_describe(each) for each in bought_again[:MAX_BOUGHT_AGAIN]],
+        changed_entries=len({each.stored or each for each in entries}),
+        unselected=offered - len(differences) - len(entries),
+        changes_shared_facts=any(not FOLLOWED.isdisjoint(each.values) for each in differences),
+    )
+
+
+def _report_unmatched_wines(plan: Plan) -> UnmatchedWines:
+    wines = plan.wines
+    unknown = {
+        name_with_vintage(bottle.name, bottle.vintage, non_vintage=bottle.non_vintage): None
+        for bottle in dict.fromkeys(identify(lot.details) for lot in plan.changes.new if not lot.chosen_wine)
+        if bottle not in wines.matches and bottle not in wines.guesses and bottle not in wines.suggestions
     }
+    return UnmatchedWines(
+        suggestions=[[*bottle, wine_ids] for bottle, wine_ids in wines.suggestions.items()],
+        unknown=len(unknown),
+        unknown_wines=list(unknown)[:MAX_REPORTED_ROWS],
+    )
+
+
+def _report_wishes(parsed: ParsedFile) -> WishList:
+    first_wishes = parsed.wishes[:MAX_REPORTED_ROWS]
+    return WishList(
+        wishes=len(parsed.wishes),
+        wished_wines=[[_name(wish), wish.paid and _format(wish, "paid")] for wish in first_wishes],
+    )
+
+
+def _report_unused_rows(parsed: ParsedFile) -> UnusedRows:
+    return UnusedRows(
+        rejected=len(parsed.rejected),
+        rejected_rows=_list_rows(parsed.rejected),
+        skipped=len(parsed.skipped),
+        skipped_rows=_list_rows(parsed.skipped),
+        left_out=[[column, each.rows, each.line, each.reason] for column, each in parsed.left_out.items()],
+    )
+
+
+def _report_questions(plan: Plan) -> ReadingQuestions:
+    return ReadingQuestions(
+        questions=plan.parsed.questions[:MAX_QUESTIONS],
+        common_wines=list(plan.common_wines.items()),
+        sheets=list(_describe_sheets(plan.parsed.sheets)),
+    )
 
 
 def _rank(difference: Difference | EntryDifference) -> int:

@@ -12,10 +12,10 @@ from jobs.downtime.running_time import read_downtimes
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from winecellar.cellars.importing.plan import DETECT_ALL, ImportOptions, file_of, make_plan
+from winecellar.cellars.importing.plan import DETECT_ALL, ImportOptions, make_plan
 from winecellar.cellars.importing.preview.report import make_report
 from winecellar.cellars.importing.selectors import select_imports
-from winecellar.cellars.models import Cellar, Import
+from winecellar.cellars.models import Cellar, Import, ImportStep
 
 PURGE_CHUNK = 50  # files of up to CELLAR_MAX_FILE_BYTES, deleted in one transaction
 
@@ -41,22 +41,6 @@ def preview_file(
     return import_
 
 
-def compare_with_member(
-    *, cellar: Cellar, import_id: int, added_by: int | None, is_same: bool, now: datetime, is_additional: bool = False
-) -> Import:
-    """Makes a new preview, for which the file does or does not list the bottles that another member has added.
-
-    If it `is_additional`, it lists nobody's. Raises Import.DoesNotExist and UnreadableCellarFileError.
-    """
-    import_ = select_imports(cellar).get(pk=import_id, state=Import.State.PREVIEW)
-    file, options = file_of(import_), ImportOptions.of(import_)
-    same_as = [each for each in options.same_as if each != added_by]
-    if is_same:
-        same_as.append(added_by)
-    options = options._replace(same_as=same_as, is_additional=is_additional or options.is_additional)
-    return preview_file(cellar=cellar, file_name=file.name, content=file.content, options=options, now=now)
-
-
 def discard_preview(*, cellar: Cellar, import_id: int) -> bool:
     """Deletes a preview and its file. Returns False if it was imported or deleted before."""
     with transaction.atomic():
@@ -70,7 +54,8 @@ def discard_preview(*, cellar: Cellar, import_id: int) -> bool:
 
 
 def purge_previews(run: Run) -> None:
-    """Deletes old previews that were never confirmed. The scheduled job `import-previews`."""
+    """Deletes old previews that were never confirmed, and old steps. The scheduled job `import-previews`."""
     before = read_downtimes().before(timezone.now(), settings.CELLAR_PREVIEW_RETENTION)
     expired = Import.objects.filter(state=Import.State.PREVIEW, created_at__lt=before)
     Chunks(run).delete(expired, of="previews removed", at_once=PURGE_CHUNK)
+    Chunks(run).delete(ImportStep.objects.filter(created_at__lt=before), of="steps removed", at_once=PURGE_CHUNK)
