@@ -27,13 +27,17 @@ from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.models import Delivery
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
-from pricing.catalogues.rows import row_source
 from pricing.models import CatalogueFile, Merchant
 from tests.benchmarks.process import cpu_seconds
 from tests.helpers import cast
 from tests.helpers.catalogues import uploading
 from winecellar.accounts.models import User
 from winecellar.cellars.models import Import
+
+try:
+    from pricing.catalogues.rows import row_source
+except ModuleNotFoundError:  # Remove after 0.16.0: this is where 0.15.0 has it.
+    from pricing.catalogues import row_source
 
 HOUR = 3_600
 REQUESTS = 25  # of each kind in a turn
