@@ -1,6 +1,6 @@
 """Reads and compares the names of wines. Pure: listings/ stores what matching.py decides.
 
-docs/operating/matching-limits.md has the known mistakes that can give a false price. The others are:
+docs/operating/matching.md#known-mistakes has the known mistakes that can give a false price. The others are:
 
 - A name with its producer and the same name without it, such as “Antinori Solaia” and “Solaia”, are two wines, unless a
   shop has the producer in a field of its own.

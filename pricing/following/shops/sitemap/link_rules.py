@@ -38,7 +38,10 @@ _PRODUCT_OR_CATEGORY = re.compile(
 
 
 def choose_links(links: Sequence[PageLink], url: str) -> list[PageLink]:
-    """Returns those that we follow from the page at `url`, each once."""
+    """Returns those that we follow from the page at `url`, each once.
+
+    A link with `rel="nofollow"` counts only if it may lead to a product, or to the next page of a list.
+    """
     # Without friendly URLs, PrestaShop has a second, broken link to each next page: ?id_category=4?page=2
     cleaned = _join(_clean(link, url) for link in links if "?" not in urlsplit(link.url).query)
     neighbours = _Neighbours([link.url for link in cleaned], url)
