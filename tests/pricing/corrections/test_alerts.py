@@ -1,4 +1,8 @@
-"""Alerts follow a correction, which sends only emails that are true."""
+"""Alerts follow a correction, which sends only emails that are true.
+
+An alert can report a known price again after an undo or a second merge. So it can after a trusted shop's pages become
+private, or an upgrade separates two releases of a non-vintage wine.
+"""
 
 from decimal import Decimal
 

@@ -18,7 +18,13 @@ EARLY      A summary about a wine's drop takes along its return, which was on ho
            then on, a message about that wine only has to be true.
 
 Three more cannot happen here: a new low that returns, an edit beside a stalled worker, and a search beyond the limit.
-Nor does it allow for a retry that gives an email a higher price than a channel has told.
+Nor does it allow for a retry that gives an email a higher price than a channel has told. The next drop is measured from
+the email's price then, so that no email is missed, and the channel can tell a drop of less than 5%.
+
+A true price can also be told twice in these cases:
+
+- One of a person's two alerts for a wine is off or on hold, and later tells the price that the other has told.
+- A wine is unticked while an email waits that only counts some wines. It may be one of them, so the alert begins anew.
 """
 
 from collections import Counter
