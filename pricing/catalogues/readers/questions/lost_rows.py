@@ -89,4 +89,5 @@ def _find_test(column: Column, cells: Sequence[str], layout: Layout) -> Callable
 
 
 def _are_many(lost: int, rows: int) -> bool:
+    """Returns whether they are more than 50 rows, or more than one row in 20 and at least two."""
     return lost > max(1, min(MAX_FEW_CASES, rows / ROWS_PER_CASE))
