@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import wraps
 from typing import Any, TypeVar, cast
 
@@ -15,6 +16,15 @@ FORM_ID = "form"  # in the query of a form's page
 IS_CORRECTION = "is_correction"  # a field beside those that were changed after Back
 
 View = TypeVar("View", bound=Callable[..., HttpResponseBase])
+
+
+@dataclass(frozen=True)
+class FormAnswer:
+    """What a view says about its response to a form."""
+
+    afterwards: str = ""  # where a reload leads, if the response is no redirect
+    shows_secret: bool = False
+    correction: dict[str, str] | None = None  # its `address` and `button`
 
 
 def adds_something(view: View) -> View:
@@ -42,14 +52,12 @@ def make_new_address(request: HttpRequest) -> str:
 
 def mark_as_result(response: HttpResponse, *, afterwards: str) -> HttpResponse:
     """Marks a page that reports success without a redirect. A reload leads to the address `afterwards`."""
-    response.page_afterwards = afterwards  # type: ignore[attr-defined]
-    return response
+    return _mark(response, FormAnswer(afterwards=afterwards))
 
 
 def shown_once(response: HttpResponse, *, afterwards: str) -> HttpResponse:
     """Marks a page that shows a new secret. A reload leads to the page with the name `afterwards`, and makes none."""
-    response.shows_secret = True  # type: ignore[attr-defined]
-    return mark_as_result(response, afterwards=reverse(afterwards))
+    return _mark(response, FormAnswer(afterwards=reverse(afterwards), shows_secret=True))
 
 
 def offer_correction(response: HttpResponse, *, address: str, button: str) -> HttpResponse:
@@ -57,5 +65,13 @@ def offer_correction(response: HttpResponse, *, address: str, button: str) -> Ht
 
     That page gets only the changed fields, and IS_CORRECTION. It must show them before it saves them.
     """
-    response.correction = {"address": address, "button": button}  # type: ignore[attr-defined]
+    return _mark(response, FormAnswer(correction={"address": address, "button": button}))
+
+
+def _mark(response: HttpResponse, answer: FormAnswer) -> HttpResponse:
+    response.form_answer = answer  # type: ignore[attr-defined]
     return response
+
+
+def read_answer(response: HttpResponse) -> FormAnswer:
+    return getattr(response, "form_answer", FormAnswer())
