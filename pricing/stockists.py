@@ -11,18 +11,19 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.conf import settings
 from django.db import router
 from django.utils import timezone
 
 from jobs.incidents.rules import Downtimes
-from jobs.lib.database import fetch_all
+from jobs.lib.database import fetch_all, fetch_tuples
 from pricing.following.pasted.documents import PREFIX as PASTED_PREFIX
 from pricing.following.sources.retries import time_tried
 from pricing.freshness import missing_prices
 from pricing.models import Merchant
+from pricing.models.sources import IS_CHECKED, IS_FOLLOWED
 from pricing.shopper import OfferConditions
 
 SHORTEST_TRIAL = timedelta(days=2)  # of retries: workers may have stood still while the rest of the site ran
@@ -87,6 +88,45 @@ CROSS JOIN LATERAL (
                     (SELECT max(seen_at) FROM pricing_anyoffer WHERE merchant_id = merchant.id)) AS at OFFSET 0
 ) heard
 """  # noqa: S608
+# How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
+# The first offer of a wine, or one of another vintage or for a search, may come from any shop that we follow.
+# A pasted bottle, private or public, has no offer until it is first in stock.
+INTERVALS = f"""
+WITH wanted (wine_id, merchant_id, awaits_others) AS (SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]))
+SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
+            WHEN is_paused OR stopped_at >= seen_at THEN 'never' ELSE 'continuous' END
+FROM wanted JOIN pricing_anyoffer offer
+  ON offer.wine_id = wanted.wine_id AND offer.merchant_id = coalesce(wanted.merchant_id, offer.merchant_id)
+CROSS JOIN LATERAL (
+    SELECT bool_or({IS_CHECKED} AND kind <> 'page') AS is_followed, bool_or({IS_CHECKED}) AS has_page,
+           bool_or({IS_FOLLOWED} AND paused_at IS NOT NULL) AS is_paused, max(stopped_at) AS stopped_at
+    FROM pricing_pricesource WHERE merchant_id = offer.merchant_id AND followed_at IS NOT NULL
+) source
+UNION
+SELECT 'page' FROM wanted
+JOIN pricing_followedbottle bottle ON bottle.private_wine_id = wanted.wine_id
+JOIN pricing_pricesource source ON source.id = bottle.source_id AND {IS_CHECKED}
+UNION
+SELECT 'page' FROM wanted
+JOIN pricing_listing listing
+  ON listing.wine_id = wanted.wine_id AND listing.merchant_id = coalesce(wanted.merchant_id, listing.merchant_id)
+JOIN pricing_pricesource source ON source.merchant_id = listing.merchant_id AND {IS_CHECKED}
+JOIN pricing_followedbottle bottle ON bottle.source_id = source.id AND bottle.listing_id = listing.source_id
+UNION
+SELECT 'daily' FROM wanted
+WHERE (awaits_others OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
+  AND EXISTS (SELECT FROM pricing_pricesource
+              WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id) AND kind <> 'page'
+                AND {IS_CHECKED})
+"""  # noqa: S608  (constants)
+
+
+class WantedWine(NamedTuple):
+    """A row of `wanted`. A search has no wine. `awaits_others`: wines that shops add later count too."""
+
+    wine_id: str | None
+    merchant_id: str | None = None
+    awaits_others: bool = False
 
 
 class Trouble(StrEnum):
@@ -141,6 +181,12 @@ def find_stockists(wine_ids: Collection[str]) -> dict[str, list[Stockist]]:
 
 def list_all_stockists() -> list[Stockist]:
     return list(_load(OF_SITE, ()))
+
+
+def find_intervals(wanted: Collection[WantedWine]) -> set[str]:
+    """Returns how often we learn these wines' prices: “continuous”, “daily”, “page” or “never”. Makes 1 query."""
+    columns = [[getattr(row, name) for row in wanted] for name in WantedWine._fields]
+    return {name for (name,) in fetch_tuples(INTERVALS, columns, using=router.db_for_read(Merchant))}
 
 
 def _load(stockists: str, wine_ids: Collection[str]) -> dict[Stockist, list[str]]:

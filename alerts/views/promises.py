@@ -23,50 +23,9 @@ from alerts.cover.wines import wines_of
 from alerts.eligibility import EMAILING_ROUTES, EmailRoute, has_route, is_on
 from alerts.labels import CheckInterval
 from alerts.models import Alert, AlertMatch
-from jobs.lib.database import fetch_tuples
 from pricing.models import Wine
+from pricing.stockists import WantedWine, find_intervals
 from winecellar.accounts.emails import select_outages
-
-IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
-# How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
-# The first offer of a wine, or one of another vintage or for a search, may come from any shop that we follow.
-# A pasted bottle, private or public, has no offer until it is first in stock.
-INTERVALS = f"""
-WITH wanted (wine_id, merchant_id, awaits_others) AS (SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]))
-SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
-            WHEN is_paused OR stopped_at >= seen_at THEN 'never' ELSE 'continuous' END
-FROM wanted JOIN pricing_anyoffer offer
-  ON offer.wine_id = wanted.wine_id AND offer.merchant_id = coalesce(wanted.merchant_id, offer.merchant_id)
-CROSS JOIN LATERAL (
-    SELECT bool_or({IS_CHECKED} AND kind <> 'page') AS is_followed, bool_or({IS_CHECKED}) AS has_page,
-           bool_or(stopped_at IS NULL AND paused_at IS NOT NULL) AS is_paused, max(stopped_at) AS stopped_at
-    FROM pricing_pricesource WHERE merchant_id = offer.merchant_id AND followed_at IS NOT NULL
-) source
-UNION
-SELECT 'page' FROM wanted
-JOIN pricing_followedbottle bottle ON bottle.private_wine_id = wanted.wine_id
-JOIN pricing_pricesource source ON source.id = bottle.source_id AND {IS_CHECKED}
-UNION
-SELECT 'page' FROM wanted
-JOIN pricing_listing listing
-  ON listing.wine_id = wanted.wine_id AND listing.merchant_id = coalesce(wanted.merchant_id, listing.merchant_id)
-JOIN pricing_pricesource source ON source.merchant_id = listing.merchant_id AND {IS_CHECKED}
-JOIN pricing_followedbottle bottle ON bottle.source_id = source.id AND bottle.listing_id = listing.source_id
-UNION
-SELECT 'daily' FROM wanted
-WHERE (awaits_others OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
-  AND EXISTS (SELECT FROM pricing_pricesource
-              WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id) AND kind <> 'page'
-                AND followed_at IS NOT NULL AND {IS_CHECKED})
-"""  # noqa: S608  (constants)
-
-
-class WantedWine(NamedTuple):
-    """A row of `wanted`. A search has no wine. `awaits_others`: wines that shops add later count too."""
-
-    wine_id: str | None
-    merchant_id: str | None = None
-    awaits_others: bool = False
 
 
 class EmailOutlook(NamedTuple):
@@ -116,9 +75,7 @@ def _list_wanted(alerts: Collection[Alert]) -> set[WantedWine]:
 
 def _find_interval(wanted: Collection[WantedWine]) -> CheckInterval:
     """Makes 1 query."""
-    columns = [[getattr(row, name) for row in wanted] for name in WantedWine._fields]
-    rows = fetch_tuples(INTERVALS, columns, using=router.db_for_read(Alert))
-    found = {CheckInterval(name) for (name,) in rows}
+    found = {CheckInterval(name) for name in find_intervals(wanted)}
     if len(found) > 1:
         found.discard(CheckInterval.NEVER)
     if len(found) > 1:

@@ -58,6 +58,6 @@ def _old_files(now: datetime) -> QuerySet[CatalogueFile]:
     incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
     preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source") | files.IS_DRAFT
     unused = preview & Q(received_at__lt=read_downtimes().before(now, settings.CATALOGUE_RETENTION))
-    links = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None, file__link_id__isnull=False)
+    links = PriceSource.objects.followed().filter(file__link_id__isnull=False)
     unused &= ~Q(pk__in=links.values("file"))  # their new lists wait for an answer
     return CatalogueFile.objects.filter(expired | incomplete | unused).order_by("received_at")

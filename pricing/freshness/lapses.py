@@ -79,8 +79,7 @@ def is_warned(merchant: Any) -> bool:
 
 def _find_unread_shops(now: datetime) -> Iterator[tuple[Merchant, EndReason]]:
     """Yields the shops that are paused or keep failing, with the reason. Leaves out those that send their prices."""
-    followed = PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None)
-    unread = followed.filter(Q(paused_at__isnull=False) | Q(failures__gt=0))
+    unread = PriceSource.shops.followed().filter(Q(paused_at__isnull=False) | Q(failures__gt=0))
     recent = ShopRhythm.objects.filter(merchant=OuterRef("merchant"), last_at__gt=now - settings.SOURCE_GRACE_PERIOD)
     sends_changes = recent.exclude(system=SigningSecret.Kind.WOOCOMMERCE)  # whose webhooks give no price
     for source in unread.exclude(Exists(sends_changes)).select_related("merchant").defer("cached_pages"):

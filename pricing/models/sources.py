@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from datetime import timedelta
-from typing import Any, ClassVar, Self
+from typing import Any, ClassVar, Self, TypeVar
 
 from django.db import models
 from django.db.models import Q
@@ -12,11 +12,30 @@ from django.db.models.functions import Now
 
 from pricing.events import CHECK_SOURCE, READ_PAGE
 
+# The conditions of SourceQuerySet, for SQL on pricing_pricesource.
+IS_FOLLOWED = "followed_at IS NOT NULL AND stopped_at IS NULL"
+IS_CHECKED = f"{IS_FOLLOWED} AND paused_at IS NULL"
 
-class ShopManager(models.Manager["PriceSource"]):
+Source_co = TypeVar("Source_co", bound="PriceSource", covariant=True)
+
+
+class SourceQuerySet(models.QuerySet[Source_co]):
+    def followed(self) -> Self:
+        """Selects the sources that we follow, also while they are paused or fail."""
+        return self.filter(followed_at__isnull=False, stopped_at=None)
+
+    def checked(self) -> Self:
+        """Selects the sources that we follow and have not paused."""
+        return self.followed().filter(paused_at=None)
+
+
+SourceManager = models.Manager.from_queryset(SourceQuerySet)
+
+
+class ShopManager(SourceManager["PriceSource"]):
     """Has shops and product feeds, and the addresses of which we do not know yet what they are."""
 
-    def get_queryset(self) -> models.QuerySet[PriceSource]:
+    def get_queryset(self) -> SourceQuerySet[PriceSource]:
         return super().get_queryset().exclude(kind__in=[PriceSource.Kind.PAGE, PriceSource.Kind.RATES])
 
 
@@ -144,7 +163,7 @@ class PriceSource(models.Model):
     LIST_ROUTE: ClassVar[str] = "shops"  # of the operators' page that lists it
     IS_ADDED_BY_USERS: ClassVar[bool] = False
 
-    objects = models.Manager()
+    objects = SourceManager()
     shops = ShopManager()
 
     class Meta:
@@ -184,8 +203,8 @@ class PriceSource(models.Model):
         return self.merchant.name if self.merchant and is_named else self.address
 
 
-class PastedPageManager(models.Manager["PastedPage"]):
-    def get_queryset(self) -> models.QuerySet[PastedPage]:
+class PastedPageManager(SourceManager["PastedPage"]):
+    def get_queryset(self) -> SourceQuerySet[PastedPage]:
         return super().get_queryset().filter(kind=PriceSource.Kind.PAGE)
 
 
@@ -211,8 +230,8 @@ class PastedPage(PriceSource):
         return self.address
 
 
-class RatesFileManager(models.Manager["RatesFile"]):
-    def get_queryset(self) -> models.QuerySet[RatesFile]:
+class RatesFileManager(SourceManager["RatesFile"]):
+    def get_queryset(self) -> SourceQuerySet[RatesFile]:
         return super().get_queryset().filter(kind=PriceSource.Kind.RATES)
 
 

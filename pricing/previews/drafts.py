@@ -48,7 +48,7 @@ class _TooLongError(Exception):
 
 def select_of_links() -> QuerySet[CatalogueFile]:
     """Selects the new lists of followed links that wait for an operator."""
-    followed = PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None)
+    followed = PriceSource.shops.followed()
     return CatalogueFile.objects.filter(files.IS_DRAFT, is_copy=False, link_id__in=followed.values("pk"))
 
 

@@ -28,8 +28,8 @@ def find_open_questions(now: datetime) -> Iterator[Condition]:
 
 
 def _ask_about_links() -> Iterator[Condition]:
-    links = PriceSource.shops.filter(kind=PriceSource.Kind.FEED, followed_at__isnull=False, stopped_at=None)
-    names = dict(links.filter(paused_at=None).values_list("merchant", "merchant__name"))
+    links = PriceSource.shops.checked().filter(kind=PriceSource.Kind.FEED)
+    names = dict(links.values_list("merchant", "merchant__name"))
     summaries = {}
     # A link that an earlier release has followed has no list to answer for until its next check.
     with_list = links.filter(merchant__in=names).exclude(digest="").values_list("merchant", flat=True)

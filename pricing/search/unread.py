@@ -19,6 +19,7 @@ from jobs.lib.database import fetch_all
 from pricing import labels
 from pricing.constants import CURRENCIES, read_link
 from pricing.models import UnreadDocument
+from pricing.models.sources import IS_FOLLOWED
 from pricing.offers.labels import BASES, describe_last_seen, last_seen_day
 from pricing.search import keywords
 from pricing.search.index import has_colour_sql
@@ -32,7 +33,7 @@ SHOPS_SHOWN, PRODUCTS_SHOWN = 10, 20
 
 # The merchants whose wines we add. `is_followed`: we follow the shop, and it has sent no list of its own since.
 # A file at a link is such a list: it confirms its prices only when it changes, and its link may be private.
-SHOPS = """
+SHOPS = f"""
 SELECT merchant.id, merchant.name, merchant.delivers_to, catalogue.as_of AS listed_at, source.paused_at,
        source.id AS source_id, source.id IS NOT NULL AND (
            SELECT settings ? 'source' AND link_id IS NULL FROM pricing_cataloguefile
@@ -41,9 +42,9 @@ SELECT merchant.id, merchant.name, merchant.delivers_to, catalogue.as_of AS list
 FROM pricing_merchant merchant
 LEFT JOIN pricing_cataloguesettings catalogue ON catalogue.merchant_id = merchant.id
 LEFT JOIN pricing_pricesource source
-    ON source.merchant_id = merchant.id AND kind <> 'page' AND followed_at IS NOT NULL AND stopped_at IS NULL
+    ON source.merchant_id = merchant.id AND kind <> 'page' AND {IS_FOLLOWED}
 WHERE merchant.adds_wines
-"""
+"""  # noqa: S608  (constants)
 # When the `shop` last confirmed the `listing`, as in listings/state.py, and whether an offer would have lapsed since.
 SEEN_AT = "greatest(listing.occurred_at, CASE WHEN listing.file_asked IS NOT NULL THEN shop.listed_at END)"
 IS_CONFIRMED = f"{SEEN_AT} > CASE WHEN shop.is_followed THEN %(read_since)s ELSE %(sent_since)s END"

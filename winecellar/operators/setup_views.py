@@ -42,7 +42,7 @@ UNFINISHED = "setup_is_unfinished"  # in the session, so that other pages can le
 def create_account(request: HttpRequest) -> HttpResponse:
     if setup_links.has_operator():
         if request.session.get(UNFINISHED):
-            if shop := shops().filter(followed_at__isnull=False, stopped_at=None).first():
+            if shop := shops().followed().first():
                 return redirect("setup-email", shop.pk)
             return redirect("setup-email" if select_sent().exists() else "setup-shop")
         return render(request, "operators/setup_done.html", status=410)

@@ -43,7 +43,7 @@ def end_leftovers(*, requested_pages: QuerySet[Any], now: datetime) -> int:
     unfollowed = unfollowed.exclude(merchant__in=whole_page_listings().values("merchant"))
     return (
         _end_listings(now)
-        or _stop_pages(unfollowed, now)
+        or _stop_pages(unfollowed.followed(), now)
         or _forget_pages(unfollowed.exclude(pk__in=requested_pages), now)
         or _forget_private_wines(now)
         or _delete_hosts(now)
@@ -63,8 +63,8 @@ def _end_listings(now: datetime) -> int:
     return len(listings)
 
 
-def _stop_pages(unfollowed: QuerySet[PastedPage], now: datetime) -> int:
-    pages = _lock(unfollowed.filter(followed_at__isnull=False, stopped_at=None))
+def _stop_pages(unwanted: QuerySet[PastedPage], now: datetime) -> int:
+    pages = _lock(unwanted)
     for page in pages:
         sources.stop(source=page, now=now, reason=labels.NOBODY_FOLLOWS)
     return len(pages)

@@ -31,7 +31,7 @@ log = structlog.get_logger(__name__)
 
 def subscriptions() -> QuerySet[RatesFile]:
     """Returns the files of rates that are checked, also those from `manage.py follow_shop`."""
-    return RatesFile.objects.filter(followed_at__isnull=False, stopped_at=None)
+    return RatesFile.objects.followed()
 
 
 def subscribe(*, now: datetime) -> PriceSource:

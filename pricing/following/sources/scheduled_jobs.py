@@ -17,17 +17,18 @@ from pricing.following.sources import open_waits
 from pricing.following.sources.services import check_command, discard
 from pricing.following.webhooks import unused_webhooks
 from pricing.models import PriceSource, RatesFile
+from pricing.models.sources import IS_CHECKED
 
 # Comparing a shop's wines with all searches is costly, so each shop waits this long for it, and a run takes few shops.
 SEARCH_DELAY = timedelta(minutes=30)
 SEARCHED_SHOPS_PER_RUN = 20
-CLAIM_DUE = """
+CLAIM_DUE = f"""
 UPDATE pricing_pricesource SET due_at = now() + %(give_up_after)s, early_at = NULL WHERE id IN (
     SELECT id FROM pricing_pricesource
-    WHERE followed_at IS NOT NULL AND stopped_at IS NULL AND paused_at IS NULL AND due_at <= now()
+    WHERE {IS_CHECKED} AND due_at <= now()
     ORDER BY due_at LIMIT %(limit)s FOR UPDATE SKIP LOCKED)
 RETURNING id, kind
-"""
+"""  # noqa: S608  (constants)
 
 
 def queue_due_sources(run: Run) -> None:

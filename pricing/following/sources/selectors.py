@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 
 from django.conf import settings
-from django.db.models import Count, Exists, OuterRef, Q, QuerySet
+from django.db.models import Count, Exists, OuterRef, Q
 
 from jobs.failed_work import FailedWork, Work, find_failure
 from jobs.lib import database
@@ -19,6 +19,7 @@ from pricing.catalogues import files
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import check_command, has_lost_its_preview, is_importing
 from pricing.models import AnyOffer, CatalogueFile, HeldPrice, PriceSource, SavedDownload, SitemapPage
+from pricing.models.sources import SourceQuerySet
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
 UNUSED_WEBHOOK_SHOWN_FOR = timedelta(days=7)
@@ -90,7 +91,7 @@ class ShopStatus:
         return min(filter(None, (source.due_at, source.early_at if self.has_alert else None)), default=None)
 
 
-def for_status(sources: QuerySet[PriceSource]) -> QuerySet[PriceSource]:
+def for_status(sources: SourceQuerySet[PriceSource]) -> SourceQuerySet[PriceSource]:
     """Adds what `with_status` needs."""
     has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
     has_unfinished_file = Exists(CatalogueFile.objects.filter(pk=OuterRef("file"), finished_at=None))
@@ -98,7 +99,7 @@ def for_status(sources: QuerySet[PriceSource]) -> QuerySet[PriceSource]:
     return sources.annotate(has_alert=has_alert, has_unfinished_file=has_unfinished_file)
 
 
-def shops() -> QuerySet[PriceSource]:
+def shops() -> SourceQuerySet[PriceSource]:
     """Returns shops and links, first those that fail."""
     return (
         for_status(PriceSource.shops.all()).alias(is_well=Q(error="")).order_by("is_well", "merchant__name", "address")

@@ -24,21 +24,16 @@ PRODUCTS_PER_PAGE = 100
 PAUSE_AFTER_FAILURE = timedelta(minutes=15)
 
 
-def select_followed_shops() -> QuerySet[PriceSource]:
-    """Selects the shops that we follow, also while they are paused or fail."""
-    return PriceSource.shops.filter(followed_at__isnull=False, stopped_at=None)
-
-
 def is_woocommerce_followed(merchant: Merchant) -> bool:
     """Returns whether the merchant's prices come only from its WooCommerce list, or from pages that contradict that."""
     has_own_prices = Q(kind=Kind.WOOCOMMERCE) | Q(kind=Kind.SITEMAP, is_contradicted=True)
-    return select_followed_shops().filter(has_own_prices, merchant=merchant).exists()
+    return PriceSource.shops.followed().filter(has_own_prices, merchant=merchant).exists()
 
 
 def select_shops_to_ask() -> QuerySet[PriceSource]:
     """Selects the shops that a webhook makes us ask. One that has failed for days only has its usual checks."""
     has_true_list = Q(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY), is_contradicted=False)
-    shops = select_followed_shops().filter(has_true_list | Q(kind=Kind.SITEMAP), paused_at=None)
+    shops = PriceSource.shops.checked().filter(has_true_list | Q(kind=Kind.SITEMAP))
     last_read = Coalesce("succeeded_at", "followed_at")
     return shops.alias(last_read=last_read).filter(last_read__gt=Now() - settings.SOURCE_ALARM_AFTER)
 
@@ -54,7 +49,7 @@ def can_ask_for_products(merchant: Merchant) -> bool:
 def select_silent_shops() -> QuerySet[PriceSource]:
     """Selects the shops that have failed to answer for their products, or that we do not ask at present."""
     answering = select_shops_to_ask().filter(unanswered_since=None)
-    return select_followed_shops().filter(kind__in=ASKED_FOR_PRODUCTS).exclude(pk__in=answering.values("pk"))
+    return PriceSource.shops.followed().filter(kind__in=ASKED_FOR_PRODUCTS).exclude(pk__in=answering.values("pk"))
 
 
 def ask_for_list(merchant: Merchant, *, now: datetime) -> None:

@@ -270,4 +270,4 @@ def _lock(waits: QuerySet[ListWait]) -> QuerySet[ListWait]:
 
 
 def _select_shops_with_waits() -> QuerySet[PriceSource]:
-    return early_readings.select_followed_shops().filter(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY, Kind.SITEMAP))
+    return PriceSource.shops.followed().filter(kind__in=(Kind.WOOCOMMERCE, Kind.SHOPIFY, Kind.SITEMAP))
