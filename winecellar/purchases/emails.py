@@ -209,7 +209,7 @@ def _describe(mail: Any) -> PurchaseEmail:
         tracking=purchase.tracking,
         is_shipped=purchase.is_shipped,
         is_transferred=bool(purchase.seller_account),
-        is_cancellation_requested=purchase.doubt == Purchase.Doubt.REQUESTED,
+        is_cancellation_requested=purchase.cancel_requested_at is not None,
         is_undeliverable=mail.is_undeliverable,
         is_order_queued=mail.is_order_queued,
         refunded=mail.refunded or Decimal(0),

@@ -201,11 +201,10 @@ class Purchase(models.Model):
     """A purchase, from the reservation to its end. It is kept without the buyer after they erase their account."""
 
     class Doubt(models.TextChoices):
-        """What only the merchant or an operator can clear up. It matters until the order is shipped."""
+        """What only the merchant or an operator can clear up after a restore. It matters until shipping."""
 
         SHIPPED = "shipped", "It may have been shipped after the backup."
         CANCELED = "canceled", "It was cancelled after the backup."
-        REQUESTED = "requested", "The buyer wants to cancel it, and we asked the merchant whether it was shipped."
 
     # Read by accounts/personal_data/, which exports purchases, and keeps them when it erases the buyer.
     KEPT_WHEN_ERASED = "the merchant's and our books; without the person"
@@ -238,6 +237,8 @@ class Purchase(models.Model):
     shipped_at = models.DateTimeField(null=True, help_text="When the merchant confirmed that the bottles were sent.")
     tracking = models.CharField("tracking number", max_length=100, blank=True, default="", db_default="")
     arrived_at = models.DateTimeField(null=True, help_text="When the buyer confirmed that the bottles arrived.")
+    # When the buyer cancelled an order that the merchant already had. We then ask whether it was shipped.
+    cancel_requested_at = models.DateTimeField(null=True)
     # Only in stored purchases. It takes effect once their emails are sent.
     canceled_at = models.DateTimeField(
         null=True, help_text="When it was cancelled, if the emails about the sale were still being sent."
@@ -270,6 +271,7 @@ class Purchase(models.Model):
     unchecked_since = models.DateTimeField(
         null=True, help_text="Since when nobody can ship or cancel it until the provider confirms its payment."
     )
+    # Remove after 0.16.0: this note. For 0.15.0, a trigger stores “requested” here while `cancel_requested_at` is set.
     doubt = models.TextField(choices=Doubt, blank=True, default="", db_default="")
     is_payment_unknown = models.BooleanField(
         default=False, db_default=False, help_text="Whether the provider last answered that it has no such payment."
@@ -364,7 +366,7 @@ class Purchase(models.Model):
     @property
     def awaits_cancellation(self) -> bool:
         """Returns whether the buyer has cancelled, and the merchant has yet to say that nothing was shipped."""
-        return self.is_bought and self.is_unshipped and self.doubt == self.Doubt.REQUESTED
+        return self.is_bought and self.is_unshipped and self.cancel_requested_at is not None
 
     @property
     def awaits_merchant(self) -> bool:
@@ -411,7 +413,7 @@ class Entry(models.Model):
         NOT_ARRIVED = "unarrived", "arrival taken back by the buyer"
         CANCELLATION_REQUESTED = "requested", "cancellation requested by the buyer"
         UNDELIVERABLE = "no_bottles", "the merchant cannot deliver"
-        REFUND_PAID = "paid", "failed refund paid by hand"  # its `detail` starts with the refund's ID and a colon
+        REFUND_PAID = "paid", "failed refund paid by hand"
 
     BY_MERCHANT = "merchant"  # in place of an operator's ID
 
@@ -436,7 +438,7 @@ class Entry(models.Model):
 class Money(models.Model):
     """Money that moved, as the provider reports it. The first five kinds are the buyer's, the others the merchant's.
 
-    Append-only, except for a fee that the provider reports later.
+    Append-only, except that a `fee` and `settled_at` can each be filled in once.
     """
 
     class Kind(models.TextChoices):
@@ -466,6 +468,7 @@ class Money(models.Model):
         help_text="The fee of the provider, which it keeps after a refund.",
     )
     at = models.DateTimeField()
+    settled_at = models.DateTimeField(null=True)  # when an operator marked a failed refund as paid
 
     class Meta:
         ordering = ("id",)

@@ -37,7 +37,9 @@ class KnownOrder:
     status: str
     shipped_at: datetime | None
     tracking: str
-    doubt: str  # about an unshipped copy of it in an older backup
+    # For an unshipped copy of it in an older backup:
+    doubt: str
+    cancel_requested_at: datetime | None
 
 
 def read_orders() -> dict[str, KnownOrder]:
@@ -66,6 +68,7 @@ def _to_known(purchase: Purchase, refunded: Decimal) -> KnownOrder:
         shipped_at=purchase.shipped_at or purchase.arrived_at,
         tracking=purchase.tracking,
         doubt=Purchase.Doubt.CANCELED if is_undone else purchase.doubt,
+        cancel_requested_at=None if is_undone else purchase.cancel_requested_at,
     )
 
 
@@ -100,11 +103,14 @@ def hold_open_orders(*, later: Mapping[str, KnownOrder], now: datetime) -> int:
 def _hold(purchase: Purchase, later: KnownOrder | None, now: datetime) -> None:
     log = partial(Entry.objects.create, purchase=purchase, state=purchase.state)
     purchase.unchecked_since = now
-    purchase.doubt = later.doubt if later else purchase.doubt or Purchase.Doubt.SHIPPED
+    if later:
+        purchase.doubt, purchase.cancel_requested_at = later.doubt, later.cancel_requested_at
+    elif not purchase.doubt and not purchase.cancel_requested_at:  # either one has the merchant asked already
+        purchase.doubt = Purchase.Doubt.SHIPPED
     if later and later.shipped_at and not purchase.is_shipped:
         purchase.shipped_at, purchase.tracking = later.shipped_at, later.tracking
         log(kind=Entry.Kind.SHIPPED, detail=later.tracking, at=later.shipped_at)
-    purchase.save(update_fields=["unchecked_since", "doubt", "shipped_at", "tracking"])
+    purchase.save(update_fields=["unchecked_since", "doubt", "cancel_requested_at", "shipped_at", "tracking"])
     log(kind=Entry.Kind.HELD, at=now)
 
 

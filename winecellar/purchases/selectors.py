@@ -8,8 +8,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 
 from django.conf import settings
-from django.db.models import Exists, F, OuterRef, Q, QuerySet, Value
-from django.db.models.functions import Concat
+from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
 from jobs.failed_work import Work, list_queued, select_dead_letters
 from pricing.constants import PRICE_CURRENCY, TAX_EXCLUDED
@@ -151,12 +150,12 @@ def find_open_order(*, user_id: int, item_id: int) -> Purchase | None:
 
 def select_orders_in_doubt(now: datetime) -> QuerySet[Purchase]:
     """Returns the orders of which an operator has to find out whether they were shipped."""
-    in_doubt = Purchase.objects.filter(AWAITS_SHIPPING, unchecked_since=None).exclude(doubt="")
-    new_requests = Entry.objects.filter(
-        purchase=OuterRef("pk"), kind=Entry.Kind.CANCELLATION_REQUESTED, at__gt=now - ANSWER_WITHIN
-    )
-    can_wait = Q(doubt=Purchase.Doubt.REQUESTED) & (Exists(new_requests) | Q(dispute=DisputeState.OPEN.value))
-    return in_doubt.exclude(can_wait)
+    is_requested = Q(cancel_requested_at__isnull=False)
+    in_doubt = Purchase.objects.filter(AWAITS_SHIPPING, is_requested | ~Q(doubt=""), unchecked_since=None)
+    # A request that a restore has brought back has no entry, and its email to the merchant may be lost.
+    is_logged = Exists(Entry.objects.filter(purchase=OuterRef("pk"), kind=Entry.Kind.CANCELLATION_REQUESTED))
+    has_time_to_answer = is_logged & Q(cancel_requested_at__gt=now - ANSWER_WITHIN)
+    return in_doubt.exclude(is_requested & (has_time_to_answer | Q(dispute=DisputeState.OPEN.value)))
 
 
 def get_card(user_id: int) -> Card | None:
@@ -166,13 +165,8 @@ def get_card(user_id: int) -> Card | None:
 
 def select_owed_refunds() -> QuerySet[Money]:
     """Returns the failed refunds of purchases that stay sold, until an operator has marked them as paid."""
-    payments = Entry.objects.filter(
-        purchase=OuterRef("purchase"),
-        kind=Entry.Kind.REFUND_PAID,
-        detail__startswith=Concat(OuterRef("provider_id"), Value(":")),
-    )
     failed = Money.objects.filter(kind=Money.Kind.RETURNED, purchase__state__in=[state.value for state in SOLD])
-    return failed.exclude(Exists(payments))
+    return failed.filter(settled_at=None)
 
 
 @dataclass(frozen=True)
@@ -234,16 +228,16 @@ class PurchaseStatus:
     @property
     def answer_by(self) -> datetime | None:
         """Returns until when the merchant has to answer the buyer's cancellation; None if nobody waits for that."""
-        requests = [entry for entry in self.entries if entry.kind == Entry.Kind.CANCELLATION_REQUESTED]
-        if not requests or not self.purchase.awaits_cancellation or self.purchase.dispute:
+        requested_at = self.purchase.cancel_requested_at
+        if not requested_at or not self.purchase.awaits_cancellation or self.purchase.dispute:
             return None
-        return requests[-1].at + ANSWER_WITHIN
+        return requested_at + ANSWER_WITHIN
 
     @property
     def _delivery_description(self) -> str:
         if self.purchase.arrived_at:
             return labels.ARRIVED
-        if self.purchase.shipped_at and self.purchase.doubt == Purchase.Doubt.REQUESTED:
+        if self.purchase.shipped_at and self.purchase.cancel_requested_at:
             return labels.SHIPPED_BEFORE_CANCELLATION
         if self.purchase.shipped_at:
             return labels.ON_THE_WAY
@@ -259,7 +253,7 @@ class PurchaseStatus:
             return ""
         if any(entry.kind == Entry.Kind.UNDELIVERABLE for entry in self.entries):
             return "merchant"
-        if not cancellation.by or self.purchase.doubt == Purchase.Doubt.REQUESTED:
+        if not cancellation.by or self.purchase.cancel_requested_at:
             return "buyer"
         return "team"
 
@@ -280,7 +274,7 @@ class PurchaseStatus:
 
     @property
     def can_cancel(self) -> bool:
-        if self.purchase.is_in_doubt:
+        if self.purchase.is_in_doubt or self.purchase.awaits_cancellation:
             return False
         return self.state in CANCELABLE or (self.is_bought and self.purchase.is_unshipped and not self.purchase.dispute)
 

@@ -128,7 +128,8 @@ CROSS JOIN (
     SELECT count(*) FILTER (WHERE state = ANY(%(reserves)s)) AS unpaid,
         count(*) FILTER (WHERE created_at > %(since)s) AS today,
         count(*) FILTER (
-            WHERE changed_at > %(since)s AND (state = ANY(%(undone)s) OR canceled_at IS NOT NULL OR doubt = 'requested')
+            WHERE changed_at > %(since)s
+                AND (state = ANY(%(undone)s) OR canceled_at IS NOT NULL OR cancel_requested_at IS NOT NULL)
                 AND reason <> %(sold_out)s AND NOT EXISTS (
                     SELECT FROM purchases_entry
                     WHERE purchase_id = purchases_purchase.id AND kind = '{Entry.Kind.UNDELIVERABLE}'
@@ -377,8 +378,8 @@ def cancel_order(*, buyer: Any, purchase_id: int, now: datetime) -> bool:
 
 
 def _request_cancellation(purchase: Purchase, now: datetime) -> None:
-    purchase.doubt = Purchase.Doubt.REQUESTED
-    purchase.save(update_fields=["doubt"])
+    purchase.cancel_requested_at = now
+    purchase.save(update_fields=["cancel_requested_at"])
     _log(purchase, Entry.Kind.CANCELLATION_REQUESTED, "", now)
     queue_new_email(purchase.pk, PurchaseMail.Kind.REQUESTED, now=now)
 
@@ -574,6 +575,9 @@ def _clear_mark(purchase: Purchase, mark: Entry.Kind, note: str, now: datetime, 
         return
     if mark is Entry.Kind.REFUND_PAID:
         for refund in select_owed_refunds().filter(purchase=purchase):
+            refund.settled_at = now
+            refund.save(update_fields=["settled_at"])
+            # 0.15.0 finds a paid refund by this start of its entry. Remove after 0.16.0: this note.
             _log(purchase, mark, f"{refund.provider_id}: {note}"[:500], now, by=by)
         return
     if mark is Entry.Kind.CLEARED:

@@ -296,6 +296,8 @@ ADDED_COLUMNS = (
     "taken_as of pricing_missingrow",
     *(f"{column} of pricing_pricesource" for column in ("chosen_link", "digest", "entered_name", "link_choices")),
     "system_id of pricing_sitemappage",
+    "settled_at of purchases_money",
+    "cancel_requested_at of purchases_purchase",
 )
 # Deleting a wine or an account visits every table that the release's models know.
 USE_CELLARS = """
@@ -402,3 +404,61 @@ def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscript
     # Each release knows of a sell-out that the other has seen, so the return is no news.
     assert run(after, "send(30); finish(); sell_out(); finish()") == ["emails:", "emails:"]
     assert run(before, "send(30); finish(); send(24); finish()") == ["emails:", "emails: 24 24"]
+
+
+# Works on the one purchase of the release, whose buyer wants to cancel it.
+USE_PURCHASE = """
+from django.utils import timezone
+from winecellar.purchases import services
+from winecellar.purchases.models import Money, Purchase
+from winecellar.purchases.selectors import select_owed_refunds
+from winecellar.purchases.state_machine import Event
+
+purchase, now = Purchase.objects.get(), timezone.now()
+
+def cancel():
+    assert not services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=now)
+
+def fail_refund(refund_id):
+    purchase.money.create(kind=Money.Kind.RETURNED, amount=1, currency="USD", provider_id=refund_id, at=now)
+
+def resolve():
+    services.intervene(purchase_id=purchase.pk, event=Event.RESOLVE, by="1", note="By bank transfer", now=now)
+
+def list_owed():
+    return sorted(select_owed_refunds().values_list("provider_id", flat=True))
+"""
+
+
+def use_purchase(release: Release, steps: str) -> str:
+    return release.manage("shell", "--no-imports", "-c", USE_PURCHASE + steps)
+
+
+def test_each_release_knows_which_failed_refunds_the_other_has_paid(
+    releases: tuple[Release, Release], url: str
+) -> None:
+    before, after = releases
+    with psycopg.connect(url, autocommit=True) as database:
+        database.execute("UPDATE purchases_purchase SET doubt = ''")
+    use_purchase(before, "fail_refund('re_10'); resolve(); fail_refund('re_1')")
+    after.manage("migrate", "-v", "0")
+    assert use_purchase(after, "print(list_owed())") == "['re_1']"
+
+    use_purchase(before, "resolve(); fail_refund('re_2')")
+    assert use_purchase(after, "print(list_owed())") == "['re_2']"
+
+    use_purchase(after, "resolve(); fail_refund('re_3')")
+    assert use_purchase(before, "print(list_owed())") == "['re_3']"
+
+
+def test_each_release_sees_a_cancellation_that_the_other_has_taken(releases: tuple[Release, Release], url: str) -> None:
+    before, after = releases
+    after.manage("migrate", "-v", "0")
+    with psycopg.connect(url, autocommit=True) as database:
+        logged = database.execute("SELECT at FROM purchases_entry WHERE kind = 'requested'").fetchall()
+        assert database.execute("SELECT cancel_requested_at FROM purchases_purchase").fetchall() == logged
+
+        for writer, reader in ((before, after), (after, before)):
+            database.execute("UPDATE purchases_purchase SET doubt = ''")  # as a restore by the previous release can
+            use_purchase(writer, "assert not purchase.awaits_cancellation; cancel()")
+            assert use_purchase(reader, "print(purchase.awaits_cancellation)") == "True"

@@ -4,11 +4,13 @@ from datetime import timedelta
 
 import pytest
 from django.core import mail
+from django.db import DatabaseError
+from django.test import Client
 from django.utils import timezone
 
 from jobs.worker.process.draining import drain
 from pricing.callbacks import StockCount
-from tests.helpers.pages.forms import open_form
+from tests.helpers.pages.forms import PageForm, open_form
 from tests.helpers.purchases.cast import alarms, cancel_and_accept, check_books, state_of, work
 from tests.helpers.purchases.operators import operator
 from tests.helpers.purchases.pages import buyers_page, shipping_page
@@ -17,12 +19,13 @@ from tests.helpers.purchases.shipping import ship
 from tests.helpers.purchases.webhooks import report, send
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases import services, stock_counts
-from winecellar.purchases.models import Purchase, StockItem
+from winecellar.purchases.models import Money, Purchase, StockItem
 from winecellar.purchases.state_machine import Event, PurchaseState
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 CANCELLED = ["Cancelled, please don’t ship", "Your refund"]
 FAILED = "Your refund didn’t go through"
+PURCHASES = "/admin/purchases/purchase/"
 
 
 def subjects() -> list[str]:
@@ -151,22 +154,64 @@ def test_a_partial_refund_that_fails_late_is_reported_and_not_counted(provider: 
     assert last.subject.startswith("Your refund: $308.00") and "We refunded the full amount." in last.body
 
 
-def test_each_failed_partial_refund_waits_for_an_operator_even_if_it_was_only_pending(provider: PaymentServer) -> None:
+def fail_partial_refund(provider: PaymentServer, purchase: Purchase, *, is_pending: bool = False) -> None:
+    refund = provider.bank.refund(purchase.intent_id, amount=990, pending=is_pending)
+    report(provider)
+    assert alarms() == {}
+    provider.bank.end_refund(refund["id"], "failed")
+    report(provider)
+
+
+def mark_as_paid(charlie: Client, purchase: Purchase) -> PageForm:
+    form = open_form(charlie, f"{PURCHASES}{purchase.pk}/act/resolve/", "Mark refund as paid")
+    form.send(charlie, note="By bank transfer")
+    return form
+
+
+@pytest.mark.parametrize("is_pending", [False, True], ids=["made", "only pending"])
+def test_a_failed_partial_refund_waits_for_an_operator(provider: PaymentServer, is_pending: bool) -> None:
+    purchase = paid(provider)
+    fail_partial_refund(provider, purchase, is_pending=is_pending)
+    assert list(alarms()) == ["purchase-needs-person"]
+    assert purchase.reference in operator("resolve_purchase").get(f"{PURCHASES}?standing=person").text
+
+
+def test_a_failed_refund_that_is_marked_as_paid_is_no_longer_owed(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    fail_partial_refund(provider, purchase)
+    mark_as_paid(operator("resolve_purchase"), purchase)
+    assert (state_of(purchase), alarms()) == (PurchaseState.COMPLETED, {})
+    assert "didn’t reach" not in buyers_page(purchase)
+
+
+def test_a_refund_that_fails_after_another_was_paid_is_owed_by_itself(provider: PaymentServer) -> None:
     purchase, charlie = paid(provider), operator("resolve_purchase")
-    purchases = "/admin/purchases/purchase/"
-    for is_pending in (False, True):
-        refund = provider.bank.refund(purchase.intent_id, amount=990, pending=is_pending)
-        report(provider)
-        assert alarms() == {}
-        provider.bank.end_refund(refund["id"], "failed")
-        report(provider)
-        assert list(alarms()) == ["purchase-needs-person"]
-        assert purchase.reference in charlie.get(f"{purchases}?standing=person").text
-        assert buyers_page(purchase).count("didn’t reach your card") == 1
-        form = open_form(charlie, f"{purchases}{purchase.pk}/act/resolve/", "Mark refund as paid")
-        form.send(charlie, note="By bank transfer")
-        assert alarms() == {} and "didn’t reach" not in buyers_page(purchase)
-    assert (state_of(purchase), subjects().count(FAILED)) == (PurchaseState.COMPLETED, 2)
+    fail_partial_refund(provider, purchase)
+    mark_as_paid(charlie, purchase)
+    fail_partial_refund(provider, purchase, is_pending=True)
+    assert (list(alarms()), subjects().count(FAILED)) == (["purchase-needs-person"], 2)
+    assert buyers_page(purchase).count("didn’t reach your card") == 1
+    mark_as_paid(charlie, purchase)
+    assert (state_of(purchase), alarms()) == (PurchaseState.COMPLETED, {})
+
+
+def test_an_old_tab_for_a_failed_refund_does_not_mark_a_cancelled_order_as_shipped(provider: PaymentServer) -> None:
+    purchase, charlie = paid(provider), operator("resolve_purchase")
+    fail_partial_refund(provider, purchase)
+    form = mark_as_paid(charlie, purchase)
     services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
     form.send(charlie, note="In a tab that was still open")
-    assert Purchase.objects.get().awaits_cancellation, "it must not mark the order as shipped"
+    assert Purchase.objects.get().awaits_cancellation
+
+
+def test_the_database_lets_only_a_failed_refund_be_settled_and_only_once(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    fail_partial_refund(provider, purchase)
+    failed = purchase.money.filter(kind=Money.Kind.RETURNED)
+    with pytest.raises(DatabaseError, match="append-only"):
+        purchase.money.filter(kind=Money.Kind.CHARGE).update(settled_at=timezone.now())
+    with pytest.raises(DatabaseError, match="append-only"):
+        failed.update(settled_at=timezone.now(), amount=1)
+    failed.update(settled_at=timezone.now())
+    with pytest.raises(DatabaseError, match="append-only"):
+        failed.update(settled_at=None)

@@ -21,6 +21,7 @@ from winecellar.cellars.models import Cellar, Membership
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.deployment.backups import differences
+from winecellar.purchases import services
 from winecellar.purchases.models import Card, LostPayment, PaymentSearch, Purchase, new_reference
 from winecellar.purchases.state_machine import PurchaseRefusedError, PurchaseState
 
@@ -85,6 +86,39 @@ def test_without_the_later_database_the_buyer_cannot_cancel_until_the_merchant_w
     assert alarms() == {}
     cancel(purchase)
     assert state_of(purchase) is PurchaseState.REFUNDED
+
+
+def request_cancellation(purchase: Purchase) -> None:
+    assert not services.cancel_order(buyer=purchase.buyer, purchase_id=purchase.pk, now=timezone.now())
+
+
+def test_a_cancellation_since_the_backup_stands_and_an_operator_asks_the_merchant(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    with lost_in_a_restore():
+        request_cancellation(purchase)
+    work()
+    assert "The buyer wants to cancel this order." in shipping_page(purchase)
+    assert list(alarms()) == ["order-in-doubt"]
+    assert "The buyer wants to cancel it" in operator().get(change_url(Purchase, purchase.pk)).text
+
+
+def test_a_cancellation_in_the_backup_goes_on_waiting_for_the_merchant(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    request_cancellation(purchase)
+    with lost_in_a_restore(is_database_gone=True):
+        pass
+    work()
+    assert "The buyer wants to cancel this order." in shipping_page(purchase)
+    assert (alarms(), list(alarms(timedelta(days=3)))) == ({}, ["order-in-doubt"])
+
+
+def test_a_cancellation_that_was_accepted_since_the_backup_cannot_be_shipped(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    request_cancellation(purchase)
+    with lost_in_a_restore():
+        services.accept_cancellation(reference=purchase.reference, now=timezone.now())
+    work()
+    assert (ship(purchase).shipped_at, list(alarms())) == (None, ["order-in-doubt"])
 
 
 @pytest.mark.parametrize("is_shipped", [False, True])
