@@ -108,16 +108,34 @@ def test_a_workbook_may_have_any_sign_of_the_merchants_own_currency():
     assert [row.price for row in taken.raw] == ["120", "30", "₡ 40"]
 
 
-@pytest.mark.slow
-def test_the_words_of_a_number_format_count_only_where_they_can_change_the_number():
+def with_number_formats(formats):
+    """Returns a workbook with these formats in its first row of wines, and with five plain rows."""
     header = ["SKU", "Wine", "Vintage", "Price", "Stock now"]
     rows = [header, *([number, f"Cuvée {number}", 2019, 25, 12] for number in range(1, 7))]
-    formats = {"A2": '"W-"0000', "C2": '"Vintage "0', "E2": '"ca. "0" Einh."', "A3": '"R"0000', "E3": '0" ctn"'}
-    formats |= {"A4": '"RM"0', "D4": '"from "0', "E5": '0" sold"'}
-    data = workbook(rows, formats=formats)
-    assert [row.source_id for row in take(data).raw][:3] == ["1", "R 2", "3"]
-    offers = ["25 for 750 ml, 12 in stock", "25 for 750 ml", "rejected: currency", "rejected: availability"]
-    assert read_offers(data)[:4] == offers
+    return workbook(rows, formats=formats)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("number_format", "source_id"), [('"W-"0000', "1"), ('"R"0000', "R 1"), ('"RM"0', "1")])
+def test_an_id_keeps_the_letters_of_its_number_format_only_if_they_are_a_common_currency(number_format, source_id):
+    assert take(with_number_formats({"A2": number_format})).raw[0].source_id == source_id
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("formats", "offer"),
+    [
+        pytest.param({"A2": '"W-"0000'}, "25 for 750 ml, 12 in stock", id="a prefix of an ID"),
+        pytest.param({"A2": '"R"0000'}, "25 for 750 ml, 12 in stock", id="a currency's sign before an ID"),
+        pytest.param({"C2": '"Vintage "0'}, "25 for 750 ml, 12 in stock", id="a word before a vintage"),
+        pytest.param({"E2": '"ca. "0" Einh."'}, "25 for 750 ml, 12 in stock", id="a stock in units"),
+        pytest.param({"E2": '0" ctn"'}, "25 for 750 ml", id="a stock in cartons"),
+        pytest.param({"E2": '0" sold"'}, "rejected: availability", id="a number that is sold"),
+        pytest.param({"D2": '"from "0'}, "rejected: currency", id="a lowest price"),
+    ],
+)
+def test_the_words_of_a_number_format_count_only_where_they_can_change_the_number(formats, offer):
+    assert read_offers(with_number_formats(formats))[0] == offer
 
 
 @pytest.mark.slow
