@@ -14,6 +14,7 @@ from django.utils import timezone
 
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
+from jobs.models import Delivery
 from tests.helpers.cast import person, wine
 from tests.helpers.pages.forms import find_form, make_browser, open_form
 from tests.helpers.purchases.cast import alarms, buy, buyer, cancel_and_accept, check_books, state_of, stock, work
@@ -311,12 +312,24 @@ def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: Pa
         assert state_of(purchase) is PurchaseState.COMPLETED
         check_books(provider, bottles={purchase.item_id: 12})
     cancel_and_accept(purchase)
+    # Our refund waits for the report. Otherwise both run at once, and chance decides which is booked first.
+    Delivery.objects.update(visible_at=timezone.now() + timedelta(days=1))
     assert send({**provider.bank.events[-1], "id": "evt_again"}).status_code == 200
+    work()
     work(waits=True)
     assert state_of(purchase) is PurchaseState.REFUNDED
     assert [str(row.amount) for row in purchase.money.all()] == ["308.00", "50.00", "258.00"]
     amounts = [subject.split()[2] for subject in subjects_to("alice@winecellar.example")[1:]]
     assert amounts == ["$50.00"] * is_reported + ["$258.00"]
+    check_books(provider, bottles={purchase.item_id: 12})
+
+
+def test_one_email_reports_our_refund_and_an_earlier_one_that_we_learn_of_with_it(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    provider.bank.refund(purchase.intent_id, amount=5000)
+    cancel_and_accept(purchase)
+    work(waits=True)
+    assert [subject.split()[2] for subject in subjects_to("alice@winecellar.example")[1:]] == ["$308.00"]
     check_books(provider, bottles={purchase.item_id: 12})
 
 
