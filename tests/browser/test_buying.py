@@ -5,6 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.helpers.browser.steps import click_through
 from winecellar.purchases.emails import SIGNER
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
@@ -38,8 +39,8 @@ def checkout(visit, site, session):
             " (SELECT wine_id FROM purchases_stockitem item JOIN purchases_purchase ON item_id = item.id)"
         )
         page.goto(f"/buy/{item}?quantity=2")
-        page.get_by_role("button", name=re.compile("Add card|Use another card")).click()
-        page.get_by_role("button", name=card).click()
+        click_through(page.get_by_role("button", name=re.compile("Add card|Use another card")))
+        click_through(page.get_by_role("button", name=card))
         page.wait_for_url(f"**/buy/{item}?quantity=2")
         return page
 
@@ -48,7 +49,7 @@ def checkout(visit, site, session):
 
 def pay(page):
     page.get_by_label("I am old enough").check()
-    page.get_by_role("button", name="Pay ").click()
+    click_through(page.get_by_role("button", name="Pay "))
 
 
 def count_orders(site):
@@ -67,7 +68,7 @@ def test_back_a_reload_and_a_second_tab_buy_again_only_when_asked(site, checkout
             expect(page.get_by_role("heading", name="Your open order of this wine")).to_be_visible()
             expect(page.get_by_role("button", name="Pay ")).to_have_count(0)
         assert count_orders(site) == before + orders
-        page.get_by_role("link", name="Place another order").click()
+        click_through(page.get_by_role("link", name="Place another order"))
     pay(tab)
     expect(tab.get_by_role("alert")).to_contain_text("You have already ordered this wine")
     assert count_orders(site) == before + 2
@@ -79,16 +80,16 @@ def test_the_whole_page_follows_an_order_from_the_bank_to_its_refund(site, check
     expect(page).to_have_title(re.compile("^Waiting for your confirmation: "))
     bank = visit()  # as with the bank's app: the order's page stays open
     bank.goto(page.get_by_role("link", name="Confirm with your bank").get_attribute("href"))
-    bank.get_by_role("button", name="Confirm the payment").click()
+    click_through(bank.get_by_role("button", name="Confirm the payment"))
     expect(page).to_have_title(re.compile("^Paid: .* · Winecellar$"))
     money = page.get_by_role("table", name="Charges and refunds")
     expect(money.get_by_role("rowheader")).to_have_text(["Charge"])
     expect(page.get_by_text("The shop will send it to your address.")).to_be_visible()
     page.locator("summary", has_text="Cancel order").click()
-    page.get_by_role("button", name="Cancel order").click()
+    click_through(page.get_by_role("button", name="Cancel order"))
     expect(page).to_have_title(re.compile("^On hold: "))
     merchant = visit(viewport=PHONE)
     merchant.goto(f"/ship/{SIGNER.sign(page.locator('dd.secret').inner_text())}")
-    merchant.get_by_role("button", name="Cancel order").click()
+    click_through(merchant.get_by_role("button", name="Cancel order"))
     expect(page).to_have_title(re.compile("^Refunded: "))
     expect(money.get_by_role("rowheader")).to_have_text(["Charge", "Refund"])

@@ -18,6 +18,7 @@ from tests.browser.site import Site
 from tests.helpers import loaded
 from tests.helpers.browser.accessibility import faults
 from tests.helpers.browser.chromium import Visit
+from tests.helpers.browser.steps import click_through
 from tests.helpers.waiting import wait_until
 from winecellar.demo.incident.broken_release import BROKEN, MESSAGES
 
@@ -54,23 +55,19 @@ class Staff:
     def sees(self, text: str | re.Pattern[str]) -> None:
         expect(self.page.locator("#main")).to_contain_text(text)
 
-    def clicks(self, control: Locator) -> None:
-        with self.page.expect_navigation():
-            control.click()
-
     def link(self, name: str | re.Pattern[str]) -> Locator:
         return self.main.get_by_role("link", name=name, exact=True).first
 
     def all_like_this(self, act: str) -> None:
         """From the list: not the ticked ones but all that the filter finds."""
-        self.clicks(self.main.locator("p.dl-acts").get_by_role("link", name=act, exact=True))
+        click_through(self.main.locator("p.dl-acts").get_by_role("link", name=act, exact=True))
 
     def decides(self, act: str, because: str, **asked: str) -> None:
         """The confirmation page."""
         self.main.get_by_label("Reason").fill(because)
         for label, value in asked.items():
             self.main.get_by_label(label.replace("_", " ")).fill(value)
-        self.clicks(self.main.get_by_role("button", name=re.compile(rf"^{act}")))
+        click_through(self.main.get_by_role("button", name=re.compile(rf"^{act}")))
 
 
 @pytest.fixture(scope="module")
@@ -133,7 +130,7 @@ def test_each_is_offered_what_they_may_and_a_raw_body_is_for_those_who_may_view_
         assert person.main.locator(".dl-acts a").all_inner_texts() == offered, name
         raw = person.main.locator(".dl-raw")
         expect(raw).to_contain_text("154.0" if name == "vera" else "You need the permission to view stored requests")
-    by("vera").clicks(by("vera").main.locator(".dl-raw a"))
+    click_through(by("vera").main.locator(".dl-raw a"))
     by("vera").sees("154.0")
 
 
@@ -143,12 +140,12 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     # Detect and diagnose: one kind, one merchant, twenty minutes; nothing is consumed.
     dora = by("dora")
     dora.opens("/admin/")
-    dora.clicks(dora.page.get_by_role("link", name="Dead letters", exact=True).first)
+    click_through(dora.page.get_by_role("link", name="Dead letters", exact=True).first)
     kind = dora.main.locator("tr", has_text="price-history")
     expect(kind).to_contain_text(str(MESSAGES))
     expect(kind).to_contain_text("mch_082")
-    dora.clicks(kind.get_by_role("link"))
-    dora.clicks(dora.main.locator("tbody th a").first)
+    click_through(kind.get_by_role("link"))
+    click_through(dora.main.locator("tbody th a").first)
     dora.sees("new_price_usd required; currency 'USD ' not ISO-4217")
     expect(dora.main.locator("tr.dl-wrong", has_text="new_price_usd")).to_contain_text("missing")
     dora.sees(f"This subscription has {MESSAGES} of them")
@@ -156,7 +153,7 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     # Said, assigned, and one put aside for somebody who is not here.
     cole = by("cole")
     cole.opens(f"{KINDS}{dead_letter}/change/")
-    cole.clicks(cole.link("Comment"))
+    click_through(cole.link("Comment"))
     cole.decides("Comment", "adapter 4.1 loses new_price_usd; 4.2 is being built")
     cole.sees("Comment added to 1 dead letter.")
     cole.sees("4.2 is being built")
@@ -169,7 +166,7 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     quin = by("quin")
     quin.opens(DEAD_LETTERS)
     quin.main.locator("input[type=checkbox]").first.check()
-    quin.clicks(quin.main.get_by_role("button", name="Quarantine"))
+    click_through(quin.main.get_by_role("button", name="Quarantine"))
     quin.decides(
         "Quarantine",
         "bob is back on Monday",
@@ -200,7 +197,7 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     rhea.sees(f"{BROKEN} would fail again")
     rhea.sees("2: the request has no price for this wine")
     rhea.decides("Re-adapt and redrive", "adapter 4.2 is deployed")
-    expect(rhea.main).to_contain_text("Done at", timeout=60_000)
+    expect(rhea.main).to_contain_text("Done at")
     rhea.sees(f"{repaired} processed")
     rhea.sees(f"{BROKEN} not sent, would fail again")
     assert site.ask("SELECT count(*) FROM pricing_pricehistory WHERE wine_id LIKE 'wn_7%%'") == repaired
@@ -212,7 +209,7 @@ def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redri
     assert drew.main.locator("tbody tr").count() == BROKEN
     for box in drew.main.locator("input[type=checkbox]").all():
         box.check()
-    drew.clicks(drew.main.get_by_role("button", name="Discard", exact=True))
+    click_through(drew.main.get_by_role("button", name="Discard", exact=True))
     drew.sees(f"{BROKEN} need a decision")
     drew.decides("Discard", "mch_082 has sent them again")
     drew.sees(f"{BROKEN} dead letters discarded.")

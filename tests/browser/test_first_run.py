@@ -18,6 +18,7 @@ from tests.browser.site import free_port
 from tests.helpers import databases
 from tests.helpers.browser.accessibility import faults
 from tests.helpers.browser.chromium import WAIT_TIMEOUT, ZONE
+from tests.helpers.browser.steps import click_through
 from tests.helpers.waiting import wait_until
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
@@ -61,34 +62,35 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
     yield "opens the link"
     page.get_by_label("Email").fill("olga@winecellar.example")
     page.get_by_label("Password").fill("a long and new password")
-    page.get_by_role("button", name="Create account").click()
+    click_through(page.get_by_role("button", name="Create account"))
     page.get_by_label("Web address").fill(shop.address)
     yield "creates the account"
-    page.get_by_role("button", name="Show preview").click()
+    click_through(page.get_by_role("button", name="Show preview"))
     expect(page.locator("main")).to_contain_text("offers: 0 for wines in your catalogue, 2 for new wines")
     page.get_by_label("Yes, they include it").check()
     yield "enters the shop"
-    page.get_by_role("button", name="Show offers").click()
+    click_through(page.get_by_role("button", name="Show offers"))
+    expect(page.get_by_role("button", name="Publish prices")).to_be_visible()
     yield "answers"
-    page.get_by_role("button", name="Publish prices").click()
+    click_through(page.get_by_role("button", name="Publish prices"))
     expect(page.locator("main")).to_contain_text("its emails are not sent")
     yield "follows it"
-    page.get_by_role("button", name="Send test email").click()
+    click_through(page.get_by_role("button", name="Send test email"))
     page.wait_for_url("**/wines?shop=Corner+Cellars")
     expect(page.locator("main")).to_contain_text("The test email was not sent")
     expect(page.locator("main .wines li")).to_have_count(2)
     yield "sends the test email"
-    page.get_by_role("link", name="Montrose").click()
+    click_through(page.get_by_role("link", name="Montrose"))
     page.get_by_label("Your price", exact=False).first.fill("160")
     yield "opens a wine"
-    page.get_by_role("button", name="Create alert").click()
+    click_through(page.get_by_role("button", name="Create alert"))
     expect(page.locator("main")).to_contain_text("At your price")
     yield "creates an alert"
-    page.get_by_role("link", name="Mailbox").click()
+    click_through(page.get_by_role("link", name="Mailbox"))
     email = page.get_by_role("link", name="$154.00")
     wait_until(lambda: page.reload() and email.count(), what="the alert email")
     yield "opens the mailbox"
-    email.click()
+    click_through(email)
     expect(page.frame_locator("iframe").locator("body")).to_contain_text("Corner Cellars")
     yield "reads the alert email"
 
@@ -96,24 +98,24 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
 def walk_with_price_list(page: Page) -> Iterator[str]:
     """Yields after each step of an operator whose merchant has mailed a file."""
     page.goto("/shops")
-    page.get_by_role("link", name="Add a merchant").click()
+    click_through(page.get_by_role("link", name="Add a merchant"))
     yield "opens the upload"
     content = b"Wine,Pack,Trade price,Shop price\nHollin Barolo 2019,6,240,300\nMarten Rioja 2018,1,10,14\n"
     page.get_by_label("File", exact=True).set_input_files(
         {"name": "may.csv", "mimeType": "text/csv", "buffer": content}
     )
     page.get_by_label("Merchant").fill("Cave Essai")
-    page.get_by_role("button", name="Show preview").click()
+    click_through(page.get_by_role("button", name="Show preview"))
     page.get_by_label("Which currency").select_option("EUR")
     page.get_by_label("Yes, they include it").check()
     page.get_by_label("Trade price").select_option("")
     page.get_by_label("Shop price").select_option("price")
     page.get_by_label("The whole case").check()
     yield "uploads the file"
-    page.get_by_role("button", name="Show offers").click()
+    click_through(page.get_by_role("button", name="Show offers"))
     expect(page.locator("main")).to_contain_text("€50.00")
     yield "answers"
-    page.get_by_role("button", name="Publish prices").click()
+    click_through(page.get_by_role("button", name="Publish prices"))
     expect(page.locator("main")).to_contain_text("New: 2")
     yield "publishes"
 

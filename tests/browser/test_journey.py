@@ -10,6 +10,7 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.site import Site
 from tests.helpers.browser.chromium import Visit
+from tests.helpers.browser.steps import click_through
 from tests.helpers.waiting import wait_until
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
@@ -38,8 +39,7 @@ class Person:
         """A button or a link of the page's content; the page that it leads to is there afterwards."""
         main = self.page.locator("main")
         link, button = (main.get_by_role(role, name=name, exact=exact) for role in ("link", "button"))
-        with self.page.expect_navigation():
-            button.or_(link).first.click()
+        click_through(button.or_(link).first)
         self.sees_no_error()
 
     def sees_no_error(self) -> None:

@@ -10,6 +10,7 @@ from playwright.sync_api import Page
 
 from tests.browser.site import Site
 from tests.helpers.browser.chromium import Visit
+from tests.helpers.browser.steps import expect_next_page
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
@@ -81,7 +82,7 @@ def test_an_alert_is_created_without_a_mouse(visit: Visit, site: Site, collector
     page.keyboard.press("Control+A")
     page.keyboard.type("55.55")
     tab_to(page, "Create alert")
-    with page.expect_navigation():
+    with expect_next_page(page):
         page.keyboard.press("Enter")
     assert "$55.55" in page.locator("main").inner_text()
     assert site.ask("SELECT count(*) FROM alerts_alert WHERE target = 55.55") == 1

@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.site import Site
 from tests.helpers.browser.accessibility import AXE, LOOKS, SIDEWAYS
 from tests.helpers.browser.chromium import Visit
-from tests.helpers.browser.steps import SIGN_IN
+from tests.helpers.browser.steps import SIGN_IN, click_through
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
@@ -53,7 +53,7 @@ def test_the_operators_page_follows_without_being_loaded_again(operations: Page,
     operations.evaluate("() => { window.stayed = true }")
     site.manage("subscriptions", "pause", "digest-delivery")
     try:
-        expect(chip).to_have_text("paused", timeout=20_000)
+        expect(chip).to_have_text("paused")
         assert operations.evaluate("() => window.stayed"), "the page is the same one"
         expect(operations.get_by_text("idle in a transaction")).to_be_visible()
         expect(operations.locator("#op-database-summary")).to_be_focused()
@@ -62,7 +62,7 @@ def test_the_operators_page_follows_without_being_loaded_again(operations: Page,
         assert faults_within(operations, "#operations") == []
     finally:
         site.manage("subscriptions", "resume", "digest-delivery")
-    expect(chip).to_have_count(0, timeout=20_000)
+    expect(chip).to_have_count(0)
     expect(figures, "it has moved to the idle ones, and is still unfolded").to_be_visible()
     expect(operations.locator("#op-sum-digest-delivery")).to_be_focused()
 
@@ -104,7 +104,7 @@ def test_an_incident_leads_to_its_runbook_whose_commands_can_be_copied(operator:
     number = site.manage("shell", "-v", "0", "-c", OPEN_INCIDENT).strip().splitlines()[-1]
     operator.goto(f"/admin/jobs/incident/{number}/change/")
     assert faults_within(operator, "#content-main") == []
-    operator.get_by_role("link", name="Runbook").click()
+    click_through(operator.get_by_role("link", name="Runbook"))
     expect(operator.get_by_role("heading", name="Messages without a subscription")).to_be_visible()
     assert faults_within(operator, "#content-main") == []
     operator.context.grant_permissions(["clipboard-read", "clipboard-write"])
@@ -114,11 +114,11 @@ def test_an_incident_leads_to_its_runbook_whose_commands_can_be_copied(operator:
     copied = operator.evaluate("() => navigator.clipboard.readText()")
     assert copied == operator.locator(".op-runbook pre code").first.inner_text().rstrip()
     operator.go_back()
-    operator.get_by_role("button", name="Acknowledge").click()
+    click_through(operator.get_by_role("button", name="Acknowledge"))
     expect(operator.get_by_text("acknowledged by ops@winecellar.example")).to_be_visible()
     site.manage("shell", "-v", "0", "-c", END_INCIDENT)
     operator.reload()
-    operator.get_by_role("button", name="Resolve").click()
+    click_through(operator.get_by_role("button", name="Resolve"))
     expect(operator.get_by_text("resolved by ops@winecellar.example")).to_be_visible()
 
 
@@ -129,11 +129,9 @@ def test_a_price_is_followed_from_the_search_to_the_mail_it_caused(operator: Pag
     site.merchant_sends(merchant_id, wine_id, site.price_now(wine_id, merchant_id) - Decimal("0.01"))
     operator.goto("/admin/jobs/journey/")
     operator.get_by_label("Find an event").fill(wine_id)
-    with operator.expect_navigation():
-        operator.get_by_role("button", name="Find").click()
+    click_through(operator.get_by_role("button", name="Find"))
     assert faults_within(operator, "#content-main") == []
-    with operator.expect_navigation():
-        operator.locator(".eh-found a").first.click()
+    click_through(operator.locator(".eh-found a").first)
     timeline = operator.locator(".eh-timeline", has=operator.get_by_role("heading", name=re.compile("^price-history")))
     expect(timeline).to_contain_text("processed")
     assert faults_within(operator, "#content-main") == []
@@ -144,6 +142,7 @@ def test_a_price_is_followed_from_the_search_to_the_mail_it_caused(operator: Pag
 def faults_within(page: Page, part: str) -> list[str]:
     """What a reader would stumble over in our part of an admin page, in each width and palette."""
     found = []
+    page.wait_for_load_state()
     page.evaluate(AXE_SCRIPT)
     ours = AXE.replace("axe.run(document,", f"axe.run('{part}',")
     for width, scheme in LOOKS:

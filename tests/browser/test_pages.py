@@ -23,7 +23,7 @@ from tests.browser.pages import DANA, ERRORS, MAIN_PAGES, NO_PAGES, PAGES, STRAN
 from tests.browser.site import Site
 from tests.helpers.browser.accessibility import faults
 from tests.helpers.browser.chromium import Visit
-from tests.helpers.browser.steps import photographs
+from tests.helpers.browser.steps import click_through, photographs
 from tests.helpers.cellars.exports import inventory
 from tests.helpers.pasted import markup
 from tests.helpers.waiting import wait_until
@@ -52,8 +52,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     page.locator("main input[type=file]").set_input_files(
         {"name": "My_Bottles_from_CellarTracker.csv", "mimeType": "text/csv", "buffer": inventory("0100", "0101")}
     )
-    with page.expect_navigation():
-        page.locator("main form button[type=submit]").first.click()
+    click_through(page.locator("main form button[type=submit]").first)
     preview = page.url.rpartition("/")[2]
     stock = site.ask("SELECT min(id) FROM purchases_stockitem WHERE on_hand > 2")
     purchase = buys(page, site, stock)
@@ -95,7 +94,7 @@ def invites(page: Any) -> str:
     """Returns the key of a link to the cellar."""
     page.goto("/cellar/household")
     page.get_by_label("Your name").fill("Dana")
-    page.get_by_role("button", name="Create invitation link").click()
+    click_through(page.get_by_role("button", name="Create invitation link"))
     return str(page.locator(".secret code").inner_text()).rpartition("/")[2]
 
 
@@ -131,17 +130,17 @@ def a_pasted_page(site: Site, user: int, *offers: Any) -> int:
 def buys(page: Page, site: Site, stock: int) -> int:
     """Two bottles, from the address to the receipt, by way of the payment provider's page."""
     page.goto(f"/buy/{stock}")
-    page.get_by_role("link", name="Add delivery address").click()
+    click_through(page.get_by_role("link", name="Add delivery address"))
     for label, text in (("Full name", "Dana Hill"), ("Street and number", "12 Quay"), ("City", "Dublin")):
         page.get_by_label(label).fill(text)
     page.get_by_label("Country").select_option("IE")
-    page.get_by_role("button", name="Save address").click()
-    page.get_by_role("link", name="2", exact=True).click()
-    page.get_by_role("button", name="Add card").click()
-    page.get_by_role("button", name="A card that works").click()
+    click_through(page.get_by_role("button", name="Save address"))
+    click_through(page.get_by_role("link", name="2", exact=True))
+    click_through(page.get_by_role("button", name="Add card"))
+    click_through(page.get_by_role("button", name="A card that works"))
     page.wait_for_url(f"**/buy/{stock}?quantity=2")
     page.get_by_label("I am old enough").check()
-    page.get_by_role("button", name="Pay ").click()
+    click_through(page.get_by_role("button", name="Pay "))
     page.wait_for_url("**/purchases/*")
     pk = int(page.url.rpartition("/")[2])
     state = "SELECT state FROM purchases_purchase WHERE id = %s"
@@ -297,11 +296,11 @@ def test_the_cellar_shows_four_wines_on_a_phone_and_sorts_at_both_widths(visit: 
     assert fourth["y"] + fourth["height"] < page.get_by_role("navigation", name="Main").bounding_box()["y"]
     page.get_by_text("Filter and sort").click()
     page.get_by_label("Sort by").select_option(label="Highest rating first")
-    page.get_by_role("button", name="Apply filters").click()
+    click_through(page.get_by_role("button", name="Apply filters"))
     expect(page.locator("td.col-rating").first).to_have_text("96/100")
 
     page.set_viewport_size({"width": 1280, "height": 900})
-    page.get_by_role("columnheader").get_by_role("link", name="Rating").click()
+    click_through(page.get_by_role("columnheader").get_by_role("link", name="Rating"))
     expect(page.locator("td.col-rating").first).to_have_text("87/100")
     lefts = {cell.bounding_box()["x"] for cell in page.locator(".col-rating").all()}
     assert len(lefts) == 1

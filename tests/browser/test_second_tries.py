@@ -3,6 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.helpers.browser.steps import click_through
+
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 BOTTLES = {
@@ -25,8 +27,7 @@ def send(page, button, **values):
             field.press_sequentially(field.locator(f"[value={value}]").inner_text())  # Back restores only real input
         else:
             field.fill(value)
-    with page.expect_navigation():
-        page.get_by_role("button", name=button, exact=True).click()
+    click_through(page.get_by_role("button", name=button, exact=True))
 
 
 def test_back_and_a_conflict_change_nothing_else_in_forms_with_every_field_filled_in(visit, site, collectors_cookies):

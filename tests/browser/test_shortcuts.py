@@ -5,6 +5,7 @@ from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import expect
 
 from tests.helpers.browser.accessibility import AXE, SIDEWAYS
+from tests.helpers.browser.steps import expect_next_page
 
 pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
@@ -22,7 +23,8 @@ def test_a_suggestion_is_chosen_with_the_keyboard(visit):
     expect(field).to_have_attribute("aria-activedescendant", option.first.get_attribute("id"))
     page.evaluate(AXE_SCRIPT)
     assert (page.evaluate(AXE), page.evaluate(SIDEWAYS)) == ([], None)
-    field.press("Enter")
+    with expect_next_page(page):
+        field.press("Enter")
     expect(page.locator("h1")).to_contain_text("Ch. Montrose")
 
     page.get_by_text("More options").click()

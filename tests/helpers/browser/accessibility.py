@@ -24,6 +24,7 @@ SIDEWAYS = """() => {
 def faults(page: Page) -> list[str]:
     """Of the page as it is loaded, in both palettes and all widths."""
     found: dict[str, None] = {}
+    page.wait_for_load_state()
     page.evaluate(AXE_SCRIPT)
     for width, scheme in LOOKS:
         page.set_viewport_size({"width": width, "height": 800})
