@@ -326,6 +326,7 @@ def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: Pa
 
 def test_one_email_reports_our_refund_and_an_earlier_one_that_we_learn_of_with_it(provider: PaymentServer) -> None:
     purchase = paid(provider)
+    purchase.refresh_from_db()
     provider.bank.refund(purchase.intent_id, amount=5000)
     cancel_and_accept(purchase)
     work(waits=True)
