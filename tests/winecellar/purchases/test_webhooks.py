@@ -192,9 +192,9 @@ def test_a_fee_reported_later_is_added_and_nothing_else_changes(provider: Paymen
     work()
     purchase.refresh_from_db()
     with connection.cursor() as cursor:  # as if Stripe had not known the fee yet
-        cursor.execute("ALTER TABLE purchases_money DISABLE TRIGGER purchases_money_fill")
+        cursor.execute("ALTER TABLE purchases_money DISABLE TRIGGER purchases_money_fee")
         cursor.execute("UPDATE purchases_money SET fee = NULL")
-        cursor.execute("ALTER TABLE purchases_money ENABLE ALWAYS TRIGGER purchases_money_fill")
+        cursor.execute("ALTER TABLE purchases_money ENABLE ALWAYS TRIGGER purchases_money_fee")
     before = Money.objects.values().get()
     provider.bank.report_fee(purchase.intent_id, 481)
     send(provider.bank.events[-1])

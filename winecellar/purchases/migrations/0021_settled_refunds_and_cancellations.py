@@ -6,10 +6,9 @@ Remove after 0.16.0: the triggers purchases_fill_settled_at and purchases_mirror
 
 from django.db import migrations, models
 
+# Also lets a failed refund be settled, once.
 APPEND_ONLY = """
-ALTER FUNCTION purchases_money_fee_only RENAME TO purchases_money_fill_only;
-ALTER TRIGGER purchases_money_fee ON purchases_money RENAME TO purchases_money_fill;
-CREATE OR REPLACE FUNCTION purchases_money_fill_only() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION purchases_money_fee_only() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     IF OLD.fee IS NULL AND to_jsonb(NEW) - 'fee' = to_jsonb(OLD) - 'fee' THEN
         RETURN NEW;
@@ -22,8 +21,6 @@ BEGIN
 END $$;
 """
 UNDO_APPEND_ONLY = """
-ALTER FUNCTION purchases_money_fill_only RENAME TO purchases_money_fee_only;
-ALTER TRIGGER purchases_money_fill ON purchases_money RENAME TO purchases_money_fee;
 CREATE OR REPLACE FUNCTION purchases_money_fee_only() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     IF OLD.fee IS NULL AND to_jsonb(NEW) - 'fee' = to_jsonb(OLD) - 'fee' THEN
