@@ -12,9 +12,9 @@ from django.db import connection
 from django.test import Client
 from django.utils import timezone
 
+from jobs.models import Delivery
 from jobs.testing import run_job
 from jobs.worker.process.draining import drain
-from jobs.models import Delivery
 from tests.helpers.cast import person, wine
 from tests.helpers.pages.forms import find_form, make_browser, open_form
 from tests.helpers.purchases.cast import alarms, buy, buyer, cancel_and_accept, check_books, state_of, stock, work
