@@ -119,13 +119,14 @@ def select_merchants(*, removed: bool) -> QuerySet[Merchant]:
 
 
 def with_status(merchants: Sequence[Merchant]) -> list[MerchantStatus]:
-    """Adds the sources, counts and files of some merchants: 9 queries, and more for each unfinished import."""
+    """Adds the sources, counts and files of some merchants: about 9 queries, and more for each unfinished import."""
     if not merchants:
         return []
     merchant_ids = [merchant.pk for merchant in merchants]
     followed = PriceSource.shops.filter(merchant__in=merchant_ids, followed_at__isnull=False)
-    sources = {source.merchant_id: source for source in source_selectors.for_status(followed)}
     wines, held = source_selectors.count_offers(merchant_ids)
+    described = source_selectors.describe_sources(list(source_selectors.for_status(followed)), wines, held)
+    shops = {shop.source.merchant_id: shop for shop in described}
     newest = _find_newest_files(merchant_ids)
     offline = dict(CatalogueSettings.objects.filter(merchant__in=merchant_ids).values_list("merchant", "offline"))
     in_doubt = set(parts.awaiting_answer().filter(merchant__in=merchant_ids).values_list("merchant", flat=True))
@@ -133,15 +134,15 @@ def with_status(merchants: Sequence[Merchant]) -> list[MerchantStatus]:
 
     statuses = []
     for merchant in merchants:
-        source, (last, imported, draft, waiting_edition) = sources.get(merchant.pk), newest[merchant.pk]
-        if source and not source.is_link:
-            if _has_taken_over(source, draft or last):
-                source = None
+        shop, (last, imported, draft, waiting_edition) = shops.get(merchant.pk), newest[merchant.pk]
+        if shop and not shop.source.is_link:
+            if _has_taken_over(shop.source, draft or last):
+                shop = None
             else:
                 last = imported = None
         status = MerchantStatus(
             merchant=merchant,
-            shop=source_selectors.describe_source(source, wines, held) if source else None,
+            shop=shop,
             offline=offline.get(merchant.pk, ""),
             wines=wines.get(merchant.pk, 0),
             held_prices=held.get(merchant.pk, 0),

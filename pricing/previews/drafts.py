@@ -64,8 +64,15 @@ def answer(draft: CatalogueFile, answers: Answers, asked: Asked | None = None, *
     _read_soon(draft)
 
 
+def answer_since(draft: CatalogueFile, since: str) -> None:
+    """Saves only the first list that the answers hold for. That changes no offer, so the draft is not read again."""
+    assert draft.preview is not None
+    with_same_answers = CatalogueFile.objects.filter(files.IS_DRAFT, pk=draft.pk, preview=draft.preview)
+    with_same_answers.update(preview=draft.preview | {"since": since})
+
+
 def answer_now(draft: CatalogueFile, answers: Answers) -> ListPreview:
-    """Does the same for a command, which can wait."""
+    """Does the same as `answer` for a command, which can wait."""
     _put_answers(draft, answers)
     draft.save(update_fields=["preview"])
     return read(draft)

@@ -49,7 +49,7 @@ class ShopStatus:
     source: PriceSource
     wines: int
     held_prices: int
-    has_alert: bool
+    is_read_early: bool
     failure: FailedWork | None  # of the check for its preview, or of its import
 
     @property
@@ -88,15 +88,14 @@ class ShopStatus:
             return None
         if source.resumes_at:
             return source.resumes_at
-        return min(filter(None, (source.due_at, source.early_at if self.has_alert else None)), default=None)
+        return min(filter(None, (source.due_at, source.early_at if self.is_read_early else None)), default=None)
 
 
 def for_status(sources: SourceQuerySet[PriceSource]) -> SourceQuerySet[PriceSource]:
     """Adds what `with_status` needs."""
-    has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
     has_unfinished_file = Exists(CatalogueFile.objects.filter(pk=OuterRef("file"), finished_at=None))
     sources = sources.select_related("merchant").defer("cached_pages")
-    return sources.annotate(has_alert=has_alert, has_unfinished_file=has_unfinished_file)
+    return sources.annotate(has_unfinished_file=has_unfinished_file)
 
 
 def shops() -> SourceQuerySet[PriceSource]:
@@ -107,20 +106,33 @@ def shops() -> SourceQuerySet[PriceSource]:
 
 
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
-    """Counts the wines and the held prices of rows of `for_status`: 2 queries, and more for unfinished work."""
+    """Counts the wines and the held prices of rows of `for_status`: up to 3 queries, and more for failures."""
     wines, held = count_offers([source.merchant_id for source in sources if source.merchant_id])
-    return [describe_source(source, wines, held) for source in sources]
+    return describe_sources(sources, wines, held)
 
 
-def describe_source(source: PriceSource, wines: Counts, held: Counts) -> ShopStatus:
-    """Takes a row of `for_status`, and the results of `count_offers`."""
-    return ShopStatus(
-        source=source,
-        wines=wines.get(source.merchant_id, 0),
-        held_prices=held.get(source.merchant_id, 0),
-        has_alert=getattr(source, "has_alert", False),
-        failure=_find_failure(source),
-    )
+def describe_sources(sources: Sequence[PriceSource], wines: Counts, held: Counts) -> list[ShopStatus]:
+    """Takes rows of `for_status`, and the results of `count_offers`."""
+    read_early = _find_read_early(sources)
+    return [
+        ShopStatus(
+            source=source,
+            wines=wines.get(source.merchant_id, 0),
+            held_prices=held.get(source.merchant_id, 0),
+            is_read_early=source.pk in read_early,
+            failure=_find_failure(source),
+        )
+        for source in sources
+    ]
+
+
+def _find_read_early(sources: Sequence[PriceSource]) -> set[int]:
+    """Returns the IDs of those that have an `early_at`, and a wine with an alert: 1 query, if any has that time."""
+    source_ids = [source.pk for source in sources if source.early_at]
+    if not source_ids:
+        return set()
+    has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
+    return set(PriceSource.objects.filter(has_alert, pk__in=source_ids).values_list("pk", flat=True))
 
 
 def _find_failure(source: PriceSource) -> FailedWork | None:

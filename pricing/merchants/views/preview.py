@@ -162,10 +162,12 @@ def _take_answers(
 
     answers, since = forms.changed_answers(), forms.since.changed_answer()
     if answers or since:
-        if file.is_draft:
+        if not file.is_draft:
+            file = adding.reopen(file, answers, now=timezone.now())
+        elif answers:
             drafts.answer(file, answers, forms.asked(), since=since)
         else:
-            file = adding.reopen(file, answers, now=timezone.now())
+            drafts.answer_since(file, since)
         messages.info(request, labels.REPLACES_ANSWERS if is_stale else labels.CHECK_OFFERS)
     elif forms.since.is_open():
         messages.error(request, answers_labels.SINCE_MISSING)

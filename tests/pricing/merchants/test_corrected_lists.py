@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from unittest import mock
 
 import pytest
 from django.core import mail
@@ -88,6 +89,15 @@ def test_it_holds_for_earlier_lists_their_gone_wines_and_the_report(operator, tw
 
     change_answers(operator, currency="GBP", since="start")
     assert history() == {f"{price} GBP" for price in (14, 60, 9, 12, 66)}
+
+
+def test_the_answer_to_since_when_reads_no_list_again(operator, two_lists):
+    page = press(press(operator.get("/shops/merchants/mch_1"), "Change answers"), "Show offers", currency="EUR")
+    with mock.patch("pricing.previews.reading.preview") as read:
+        page = press(page, "Show offers", since=str(two_lists[1].pk))
+    read.assert_not_called()
+    publish(page)
+    assert history() == {"14 GBP", "60 GBP", "9 GBP", "12 EUR", "66 EUR"}
 
 
 def test_the_prices_of_a_list_that_we_no_longer_have_leave(operator, two_lists):
