@@ -177,6 +177,7 @@ class EndReason(StrEnum):
 
 
 _BY_CODE = {reason.value: reason for reason in EndReason}
+ENDS_BY_HELD_PRICE = (EndReason.PRICE_HELD, EndReason.RETURN_HELD, EndReason.PRICE_REJECTED)
 # We have stopped believing a merchant's whole list, although it has not taken these rows out of it.
 ENDS_OF_LISTS = (
     EndReason.MERCHANT_SILENT,

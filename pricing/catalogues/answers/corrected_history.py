@@ -38,7 +38,7 @@ from pricing.models import AnyOffer, CatalogueFile, Listing, Wine
 from pricing.offers.services import OfferChanges
 from pricing.offers.store import read_offers
 from pricing.price_rules import PRICE_FIELDS, OfferState, PriceObservation, WineTerms
-from pricing.sale_states import EndReason, SaleState
+from pricing.sale_states import ENDS_BY_HELD_PRICE, EndReason, SaleState
 from pricing.times import INSTANT
 
 WINES_AT_ONCE = 1_000
@@ -113,7 +113,8 @@ def _correct_wines(correction: _Correction, wine_ids: list[str], listed: set[Win
             if event.merchant_id == merchant.pk:
                 events[wine_id, event.terms].append(event)
     stored = read_offers(merchant, wine_ids)
-    keys = sorted(key for key in {*listed, *events} if _is_wrong(correction, key, events[key]))
+    lists = {key: _select_believed(correction.lists, key, events[key]) for key in {*listed, *events}}
+    keys = sorted(key for key in lists if _is_wrong(correction, key, events[key], lists[key]))
 
     names = {wine_id: wine.name_in_events for wine_id, wine in wines.items()}
     replay = OfferChanges(merchant, names, {}, now, settings.FEED_HOLD_FACTOR)
@@ -123,7 +124,7 @@ def _correct_wines(correction: _Correction, wine_ids: list[str], listed: set[Win
     for key in keys:
         wrong = [event for event in events[key] if correction.is_misread(event)]
         true = [event for event in events[key] if not (event.late or event in wrong)]
-        right = _replay(replay, key, true, correction.lists, prices)
+        right = _replay(replay, key, true, lists[key], prices)
         listing = _correct_listing(correction.lists, key, listings)
         kept_event_id = _correct_offer(replay, key, stored.get(key), {each.event_id for each in wrong}, listing)
         removed += [(key[0], event) for event in wrong if event.event_id != kept_event_id]
@@ -152,23 +153,41 @@ def _quoted(event: WinePriceEvent) -> tuple[str, Decimal | None]:
     return (event.native_currency, event.native_price) if event.native_currency else (PRICE_CURRENCY, event.price_usd)
 
 
-def _is_wrong(correction: _Correction, key: WineTerms, events: Sequence[WinePriceEvent]) -> bool:
-    """Returns whether an offer's history differs from the kept lists, or may differ from those that we lack."""
+def _select_believed(lists: Sequence[KeptList], key: WineTerms, events: Sequence[WinePriceEvent]) -> list[KeptList]:
+    return [kept for kept in lists if not _was_kept_out(kept, key, events)]
+
+
+def _was_kept_out(kept: KeptList, key: WineTerms, events: Sequence[WinePriceEvent]) -> bool:
+    """Returns whether a list's amount was held or removed. A correction that leaves the amount cannot vouch for it."""
+    old, new = kept.old_rows.get(key), kept.rows.get(key)
+    if not (old and new and old.price and old.price == new.price):
+        return False
+    earlier = [event for event in events if event.at <= kept.until and not event.is_availability]
+    last = next((event for event in reversed(earlier) if not event.late), None)
+    if last is None:
+        return bool(earlier)
+    return not kept.has_time(last.at) and _quoted(last) != old.observe(key, kept.until).quoted_price
+
+
+def _is_wrong(
+    correction: _Correction, key: WineTerms, events: Sequence[WinePriceEvent], lists: Sequence[KeptList]
+) -> bool:
+    """Returns whether an offer's history differs from its corrected rows, or may differ from the lists that we lack."""
     prices = [event for event in events if not (event.is_availability or event.late)]
     listed = {}
-    for kept in correction.lists:
+    for kept in lists:
         if (row := kept.rows.get(key)) and row.price:
             listed[kept.until] = row.observe(key, kept.until).quoted_price
-    if correction.changed != {"tax"}:
-        for until, price in listed.items():
-            earlier = [event for event in prices if event.at <= until]
-            if not earlier or _quoted(earlier[-1]) != price:
-                return True
+    corrected = {kept.until for kept in lists if correction.changed != {"tax"} and not kept.has_same_price(key)}
+    for until in corrected.intersection(listed):
+        earlier = [event for event in prices if event.at <= until]
+        if not earlier or _quoted(earlier[-1]) != listed[until]:
+            return True
 
     may_be_wrong = MAY_CHANGE_EACH_PRICE if listed else MAY_CHANGE_EACH_PRICE | MAY_CHANGE_ANY_PRICE
     for event in filter(correction.is_misread, prices):
         own_list = correction.list_at(event.at)
-        if own_list and correction.changed != {"tax"} and listed.get(own_list.until) != _quoted(event):
+        if own_list and own_list.until in corrected and listed.get(own_list.until) != _quoted(event):
             return True
         if not own_list and correction.changed & may_be_wrong:
             return True
@@ -270,7 +289,8 @@ def _correct_offer(
     if not stored.withdrawn_at and (replayed is None or replayed.quoted_price != stored.quoted_price):
         return stored.event_id
     if replayed is None:
-        del replay.offers[key]
+        if stored.reason not in ENDS_BY_HELD_PRICE:  # without the offer, the next list would publish that price
+            del replay.offers[key]
         return ""
     price: dict[str, Any] = {name: getattr(replayed, name) for name in (*PRICE_FIELDS, "event_id", "occurred_at")}
     price["tax"] = stored.tax

@@ -49,17 +49,23 @@ class KeptList:
     """A list as the corrected answers read it. Its prices, also those of its copies, have times `until` then.
 
     `rows` has the cheapest row of each offer. `unplaced` has the terms and the prices per bottle of the rows whose
-    listings have become other products since.
+    listings have become other products since. `old_rows` are the rows as the old answers read them.
     """
 
     file: CatalogueFile
     until: datetime
     rows: dict[WineTerms, CorrectedRow] = field(default_factory=dict)
+    old_rows: dict[WineTerms, CorrectedRow] = field(default_factory=dict)
     unplaced: set[tuple[str, str, Decimal | None]] = field(default_factory=set)
     on_sale: list[changes.OnSale] = field(default_factory=list)
 
     def has_time(self, at: datetime) -> bool:
         return self.file.as_of <= at <= self.until
+
+    def has_same_price(self, key: WineTerms) -> bool:
+        """Returns whether it has a row for the offer, whose price the correction leaves as it is."""
+        old, new = self.old_rows.get(key), self.rows.get(key)
+        return old is not None and new is not None and (old.price, old.currency) == (new.price, new.currency)
 
 
 class _Placed(NamedTuple):
@@ -112,6 +118,8 @@ class KeptListReader:
             kept = self.read(file, correct_settings(file, self._correction, misread[0]), until=until)
             if kept is None:
                 break
+            if old := self.read(file, file.read_with, until=until):
+                kept.old_rows = old.rows
             lists.append(kept)
             until, rows = None, rows + file.rows
         return sorted(lists, key=lambda each: each.file.as_of)

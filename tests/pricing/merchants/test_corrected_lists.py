@@ -12,6 +12,7 @@ from alerts.models import Alert
 from jobs.testing import run_job, run_pending
 from pricing.catalogues.answers import labels
 from pricing.freshness import lapses
+from pricing.history.removing import remove_prices
 from pricing.listings import whole_list
 from pricing.models import (
     AnyOffer,
@@ -230,3 +231,36 @@ def test_a_correction_is_no_sign_of_life(operator, shop):
     open_form(operator, SETTINGS, "Save").send(operator, currency="EUR", since="start")
     import_queued()
     assert (offers(), lapses.senders_with_offers().get().heard_at) == (["60.00 EUR included"], file.received_at)
+
+
+@pytest.mark.parametrize("tax", ["", "excluded"])
+def test_an_answer_about_tax_keeps_the_history_of_a_wine_whose_price_is_held(operator, shop, tax):
+    Merchant.objects.update(tax=tax)
+    first = send(shop, f"{BAROLO},60", f"{RIOJA},14", days_ago=30)
+    send(shop, f"{BAROLO},6000", f"{RIOJA},12", days_ago=2)
+    CataloguePiece.objects.filter(file=first).delete()
+    page = press(operator.get("/shops/merchants/mch_1"), "Change answers" if tax else "Answer question")
+    publish(page, tax="included", since="start" if tax else "")
+    assert (history(), offers()) == ({"60 GBP", "14 GBP", "12 GBP"}, ["12.00 GBP included"])
+    assert AnyOffer.objects.get(wine__name__contains="Barolo").native_price == 60
+
+
+def test_a_held_price_is_not_published_when_the_list_before_it_is_gone(operator, shop):
+    first = send(shop, f"{BAROLO},60", f"{RIOJA},14", days_ago=30)
+    send(shop, f"{BAROLO},6000", f"{RIOJA},12", days_ago=2)
+    CataloguePiece.objects.filter(file=first).delete()
+    change_answers(operator, currency="EUR", since="start")
+    assert (history(), offers()) == ({"12 EUR"}, ["12.00 EUR included"])
+    send(shop, f"{BAROLO},6000", f"{RIOJA},12", days_ago=0)
+    assert offers() == ["12.00 EUR included"]
+
+
+@pytest.mark.parametrize(("answer", "currency"), [({"currency": "EUR"}, "EUR"), ({"tax": "excluded"}, "GBP")])
+def test_a_removed_price_stays_removed(operator, shop, answer, currency):
+    for days_ago, price in ((5, 60), (4, 16), (3, 16), (2, 66)):
+        send(shop, f"{BAROLO},{price}", f"{RIOJA},{10 + days_ago}", days_ago=days_ago)
+    run_pending()
+    typo = PriceHistory.objects.get(native_price=16)
+    remove_prices(wine_id=typo.wine_id, event_ids=[typo.event_id], now=timezone.now())
+    change_answers(operator, since="start", **answer)
+    assert history() == {f"{price} {currency}" for price in (60, 66, 12, 13, 14, 15)}
