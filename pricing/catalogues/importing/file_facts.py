@@ -20,6 +20,7 @@ def find_facts(
     settings, last = file.read_with, reader.last_file
     is_short = usual_rows is not None and is_short_list(file.rows, usual_rows, settings)
     is_sent = settings.origin is Origin.SENT
+    may_be_changes = is_sent and not file.link_id  # each file at a link replaces the last
     may_be_other_part = is_sent and settings.absent == CatalogueSettings.Absent.LAPSE and not settings.is_correction
     is_compared = usual_rows is not None and may_be_other_part and not is_short
     return FileFacts(
@@ -30,7 +31,7 @@ def find_facts(
         has_price=reader.has_price,
         is_whole_list_again=settings.is_corrected_copy and last is not None and last.coverage == Coverage.WHOLE,
         has_come_for_a_day=is_short and not is_sent and _has_come_for_a_day(file),
-        repeated_rows=_count_repeated_rows(file) if is_short and is_sent else None,
+        repeated_rows=_count_repeated_rows(file) if is_short and may_be_changes else None,
         kept_percent=_find_kept_percent(file) if is_compared else 100,
     )
 

@@ -154,6 +154,11 @@ def test_a_wine_that_an_edition_lacks_is_out_of_stock(operator, hosted):
     assert reasons() == {"", EndReason.NO_LONGER_LISTED}
 
 
+def test_a_much_shorter_edition_with_new_prices_is_no_list_of_changes(operator, hosted):
+    hosted.body = csv(f"{MONTROSE},140", head=HEAD)
+    assert (check_link().error, prices()) == ("", [140])
+
+
 def test_a_much_shorter_edition_leaves_the_rest_unconfirmed_and_asks(operator, hosted):
     hosted.body = csv(f"{MONTROSE},155", head=HEAD)
     assert (check_link().error, reasons()) == ("", {"", EndReason.MISSING_FROM_PART})
