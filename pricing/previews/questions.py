@@ -44,11 +44,14 @@ def list_open(draft: CatalogueFile, found: ListPreview) -> list[str]:
 def list_new(draft: CatalogueFile, found: ListPreview) -> list[str]:
     """Returns the questions for which a link's new list waits.
 
-    One that the merchant's offers have had all along does not count, since waiting would only keep old prices.
+    One that the merchant's offers have had all along does not count, since waiting would only keep old prices. Nor
+    does the currency of only some rows: the import rejects these, and publishes the others.
     """
     questions = _list_questions(draft, found, [sheet for sheet in draft.sheets or () if sheet["waits"]])
     if labels.QUESTIONS["tax"] in questions and select_without_tax([draft.merchant_id]):
         questions.remove(labels.QUESTIONS["tax"])
+    if labels.QUESTIONS["currency"] in questions and found.states_currency:
+        questions.remove(labels.QUESTIONS["currency"])
     return questions
 
 

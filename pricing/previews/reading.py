@@ -39,6 +39,7 @@ class ListPreview:
     unclear_prices: list[str] = field(default_factory=list)  # their decimal sign is in doubt
     rows: int = 0
     needs_currency: bool = False
+    states_currency: bool = False  # some of its prices do
     needs_tax: bool = False
     counts: OfferCounts = field(default_factory=OfferCounts)
 
@@ -127,11 +128,12 @@ def _find_refusal(file: CatalogueFile, reader: CatalogueReader, names: Counter[t
 
 
 def _note_needs(found: ListPreview, rows: Sequence[RawRow]) -> None:
-    if found.needs_tax and found.needs_currency:
+    if found.needs_tax and found.needs_currency and found.states_currency:
         return
     priced = [row for row in rows if is_amount(row.price)]
     found.needs_tax = found.needs_tax or any(map(_lacks_tax, priced))
     found.needs_currency = found.needs_currency or any(map(_lacks_currency, priced))
+    found.states_currency = found.states_currency or any(_has_currency(row, default="") for row in priced)
 
 
 def _lacks_tax(row: RawRow) -> bool:

@@ -159,6 +159,17 @@ def test_a_much_shorter_edition_with_new_prices_is_no_list_of_changes(operator, 
     assert (check_link().error, prices()) == ("", [140])
 
 
+def test_one_row_without_a_currency_does_not_keep_the_old_prices_of_the_others(operator, file_hosts):
+    head = "Wine,Price incl. VAT"
+    hosted = file_hosts.file(csv(f"{TALBOT},62 GBP", f"{MONTROSE},155 GBP", head=head), "/list.csv")
+    add(operator, hosted.url)
+    hosted.body = csv(f"{TALBOT},70 GBP", f"{MONTROSE},155 GBP", f"{MEYNEY},32", head=head)
+    assert (check_link().error, prices()) == ("", [70, 155])
+
+    hosted.body = csv(f"{TALBOT},75", f"{MONTROSE},155", head=head)
+    assert (bool(check_link().error), len(alarms())) == (True, 1)
+
+
 def test_a_much_shorter_edition_leaves_the_rest_unconfirmed_and_asks(operator, hosted):
     hosted.body = csv(f"{MONTROSE},155", head=HEAD)
     assert (check_link().error, reasons()) == ("", {"", EndReason.MISSING_FROM_PART})
