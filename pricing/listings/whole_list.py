@@ -28,13 +28,6 @@ def end_all_offers(*, merchant: Merchant, now: datetime, reason: EndReason = End
         return of_listings + lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, reason=reason, now=now)
 
 
-def put_online(*, merchant: Merchant, now: datetime) -> None:
-    """Undoes the pause or removal of a merchant with a list."""
-    with transaction.atomic():
-        CatalogueSettings.objects.filter(merchant=merchant).update(offline="")
-        bring_back(merchant=merchant, reasons=[EndReason.SHOP_PAUSED, EndReason.NO_LONGER_FOLLOWED], now=now)
-
-
 def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datetime) -> None:
     """Puts the listings on sale again that have ended for one of these reasons, unless their list is too old by now."""
     is_too_old = CatalogueSettings.objects.filter(merchant=merchant, as_of__lt=now - settings.MERCHANT_SILENCE_LIMIT)

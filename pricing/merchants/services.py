@@ -8,6 +8,7 @@ from django.db import transaction
 
 from pricing.catalogues import files
 from pricing.catalogues.missing import parts
+from pricing.catalogues.rows.row_source import is_list_from_link
 from pricing.following.sources import services as sources
 from pricing.listings import whole_list
 from pricing.merchants import labels
@@ -50,12 +51,14 @@ def _take_offline(status: MerchantStatus, offline: Offline, now: datetime) -> No
 
 
 def resume(status: MerchantStatus, *, now: datetime) -> None:
-    """Undoes `pause` and `remove`. Raises SourceRefusedError."""
+    """Undoes `pause` and `remove`. Raises SourceRefusedError.
+
+    The offers of a shop or a link wait for its check, since it may have other prices by now.
+    """
     with transaction.atomic():
-        if status.is_shop:
-            CatalogueSettings.objects.filter(merchant=status.merchant).update(offline="")
-        else:
-            whole_list.put_online(merchant=status.merchant, now=now)
+        CatalogueSettings.objects.filter(merchant=status.merchant).update(offline="")
+        if status.source is None or not (status.is_shop or is_list_from_link(status.source)):
+            whole_list.bring_back(merchant=status.merchant, reasons=END_REASONS.values(), now=now)
         if status.source and not sources.resume(source=status.source):
             sources.follow(source=status.source, now=now)
 

@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 from django.conf import settings
+from django.db import transaction
 from django.db.models import Q
 
 from pricing.catalogues import files
@@ -14,7 +15,9 @@ from pricing.catalogues.readers.columns.kinds import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.columns.layout import column_keys
 from pricing.catalogues.readers.columns.saved_choices import SheetChoices, find_sheet_choices, read_own_choices
 from pricing.catalogues.readers.options import ColumnKind, SheetAnswers
+from pricing.catalogues.rows import row_source
 from pricing.file_coverage import Coverage
+from pricing.import_settings import ImportSettings
 from pricing.models import CatalogueFile, CatalogueSettings
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.times import INSTANT
@@ -58,6 +61,28 @@ def read_again(file: CatalogueFile, *, now: datetime) -> CatalogueFile | None:
         return current
     current.settings = None
     return files.import_again(current, as_of=time_of_correction(current), now=now)
+
+
+def read_again_if_outdated(file: CatalogueFile, *, now: datetime) -> None:
+    """Imports a link's last file again if its merchant's settings have changed, since no next one may come.
+
+    Nobody has said since when they hold, so earlier lists stay as they are. Raises FileRefusedError.
+    """
+    with transaction.atomic():
+        stored, _ = CatalogueSettings.objects.select_for_update().get_or_create(merchant=file.merchant)
+        is_for_next_list = stored.answers_since is not None and stored.answers_since > file.as_of
+        if is_for_next_list or find_current(file) != file:
+            return
+        if _list_reader_settings(row_source.choose_settings(file, stored)) == _list_reader_settings(file.read_with):
+            return
+        stored.answers_since = stored.answers_since or file.as_of
+        stored.save(update_fields=["answers_since"])
+        read_again(file, now=now)
+
+
+def _list_reader_settings(chosen: ImportSettings) -> dict[str, Any]:
+    """Leaves out `open_end`, which follows from the merchant's last file."""
+    return {**chosen.file, "open_end": None, "merchant_tax": chosen.merchant_tax}
 
 
 def time_of_correction(file: CatalogueFile) -> datetime:

@@ -40,6 +40,7 @@ from pricing.catalogues.rows.row_interpreter import READER_VERSION, RowInterpret
 from pricing.file_coverage import Coverage, decide_coverage, is_short_list
 from pricing.import_settings import Origin
 from pricing.listings import ending
+from pricing.listings.services import expect_changes
 from pricing.listings.years import describe_disagreements
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
 from pricing.names.listed import read_listing
@@ -47,6 +48,7 @@ from pricing.names.products import is_wine
 from pricing.sale_states import EndReason
 from pricing.search import unread_index
 from pricing.shop_systems.waits import early_readings, list_waits
+from pricing.times import INSTANT
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -160,6 +162,8 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     if file.cursor == 0:  # afterwards, the listings have some of the file's own rows
         facts = file_facts.find_facts(file, reader, usual_rows=last_rows, is_late=is_late)
         file.coverage = decide_coverage(facts, file.read_with)
+        if file.is_sent and reader.last_file and reader.last_file.read_with.merchant_tax != file.read_with.merchant_tax:
+            expect_changes(file.merchant)  # the offers of unchanged rows have the old tax
     if has_lost_its_prices(file, reader, usual_rows=last_rows or 0):
         _save_unread(file, reader)
         raise row_source.FileRefusedError(labels.LIST_WITHOUT_PRICES)
@@ -410,6 +414,9 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         corrected_columns.unlist_wrong_wines(file, since=since, now=now)
     if file.is_sent and file.coverage != Coverage.LATE:
         parts.review(file, now=now)
+    if not file.is_copy:
+        fenced = partial(leases.fenced, file)
+        missing_rows.sell_out_missed_twice(file, missed_by=file.as_of - INSTANT, fenced=fenced, now=now)
     with leases.fenced(file):
         if misread:
             corrected_history.note_corrected(file, misread)

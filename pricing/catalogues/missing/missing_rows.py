@@ -1,7 +1,8 @@
 """Ends the listings whose rows a merchant's list lacks. The importer may repeat every step.
 
 Such a listing is unconfirmed at once, and out of stock a week after its `missing_since`, by time alone. If an operator
-has chosen to keep missing rows, it stays on sale, and has a `missing_since` too.
+has chosen to keep missing rows, it stays on sale, and has a `missing_since` too. What we download may be half written,
+so a shop's or a link's row is out of stock once a second check has missed it.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ SOLD_OUT_AFTER = timedelta(days=7)  # a faulty export may take some days to mend
 
 def begin(file: CatalogueFile, *, now: datetime) -> None:
     """Sells out the rows that left a week ago, so that their return is news. Call it before the file's rows."""
-    _sell_out(file.merchant, as_of=file.as_of, fenced=partial(leases.fenced, file), now=now)
+    _sell_out(file.merchant, missed_by=file.as_of - SOLD_OUT_AFTER, fenced=partial(leases.fenced, file), now=now)
 
 
 def end_absent(file: CatalogueFile, source_ids: Sequence[str], *, now: datetime) -> None:
@@ -57,7 +58,7 @@ def _end_sent_rows(file: CatalogueFile, listings: Sequence[Listing], now: dateti
 def _find_reason(file: CatalogueFile, listing: Listing) -> EndReason | None:
     """Returns why a listing that a sent file lacks ends, or None if it stays on sale."""
     if file.sells_out_absent:
-        return EndReason.NO_LONGER_LISTED
+        return EndReason.MISSING if file.link_id and not file.read_with.is_correction else EndReason.NO_LONGER_LISTED
     if file.read_with.keeps_missing_rows:
         return None
     if file.coverage == Coverage.UNSURE:
@@ -141,17 +142,24 @@ def end_since_missing(
 def sell_out_all(run: Run) -> None:
     """Marks the wines as out of stock whose rows left a week ago. A scheduled job."""
     now = timezone.now()
-    for merchant in Merchant.objects.filter(pk__in=_select_long_gone(now).values("merchant")):
-        _sell_out(merchant, as_of=now, fenced=run.fenced, now=now)
+    missed_by = now - SOLD_OUT_AFTER
+    for merchant in Merchant.objects.filter(pk__in=_select_gone(missed_by).values("merchant")):
+        _sell_out(merchant, missed_by=missed_by, fenced=run.fenced, now=now)
 
 
-def _sell_out(merchant: Merchant, *, as_of: datetime, fenced: Fenced, now: datetime) -> None:
+def sell_out_missed_twice(file: CatalogueFile, *, missed_by: datetime, fenced: Fenced, now: datetime) -> None:
+    """Sells out the rows that a link's imported file lacks, if an earlier check had missed them by that time too."""
+    if file.link_id and file.sells_out_absent:
+        _sell_out(file.merchant, missed_by=missed_by, fenced=fenced, now=now)
+
+
+def _sell_out(merchant: Merchant, *, missed_by: datetime, fenced: Fenced, now: datetime) -> None:
     """Changes only unconfirmed offers without a listing on sale. Any other has had newer news than these rows."""
     of_offer = {"merchant": merchant, "wine": OuterRef("wine"), "terms": OuterRef("terms")}
     is_unconfirmed = Exists(AnyOffer.objects.filter(**of_offer, state=SaleState.UNCONFIRMED))
     ends_offer = is_unconfirmed & ~Exists(Listing.objects.filter(**of_offer, state=SaleState.ON_SALE))
     reason = EndReason.NO_LONGER_LISTED
-    for since, chunk in in_chunks(_select_long_gone(as_of).filter(merchant=merchant)):
+    for since, chunk in in_chunks(_select_gone(missed_by).filter(merchant=merchant)):
         with fenced():
             listings = list(chunk.annotate(ends_offer=ends_offer))
             for listing in listings:
@@ -161,8 +169,8 @@ def _sell_out(merchant: Merchant, *, as_of: datetime, fenced: Fenced, now: datet
             ending.end(merchant, [each for each in listings if each.ends_offer], reason, at=since + INSTANT, now=now)
 
 
-def _select_long_gone(as_of: datetime) -> QuerySet[Listing]:
-    return Listing.objects.filter(missing_since__lte=as_of - SOLD_OUT_AFTER).exclude(state=SaleState.ON_SALE)
+def _select_gone(missed_by: datetime) -> QuerySet[Listing]:
+    return Listing.objects.filter(missing_since__lte=missed_by).exclude(state=SaleState.ON_SALE)
 
 
 def in_chunks(listings: QuerySet[Listing]) -> Iterator[tuple[datetime, QuerySet[Listing]]]:

@@ -16,6 +16,8 @@ from django.db import transaction
 from django.utils.http import parse_http_date_safe
 
 from pricing.catalogues import files, leases
+from pricing.catalogues.answers import column_choices
+from pricing.catalogues.missing import missing_rows
 from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.rows.row_source import FileRefusedError, file_limits, imported_files
 from pricing.following import labels
@@ -30,6 +32,7 @@ from pricing.tables.text_stream import open_texts
 
 OLDEST = timedelta(days=365)  # an older file counts as this old, since its report would be deleted at once
 AFTER_LAST_LIST = timedelta(seconds=1)
+ENDS_WHILE_UNCHECKED = (EndReason.SHOP_UNREADABLE, EndReason.SHOP_PAUSED, EndReason.NO_LONGER_FOLLOWED)
 
 
 def store(source: PriceSource, merchant: Merchant, download: PriceList, *, now: datetime) -> CatalogueFile:
@@ -50,9 +53,13 @@ def store(source: PriceSource, merchant: Merchant, download: PriceList, *, now: 
 
 
 def _find_last_change(merchant: Merchant, download: PriceList, now: datetime) -> datetime:
+    """Returns `now` if a sale has begun or ended since the server's date, as the file is read at its own time."""
     seconds = parse_http_date_safe(download.last_modified)
     changed_at = now if seconds is None else datetime.fromtimestamp(seconds, UTC)
-    return date_after_last_list(merchant, max(changed_at, now - OLDEST), now=now)
+    changed_at = date_after_last_list(merchant, max(changed_at, now - OLDEST), now=now)
+    if changed_at < now and hash_content(download, at=changed_at) != hash_content(download, at=now):
+        return now
+    return changed_at
 
 
 def date_after_last_list(merchant: Merchant, changed_at: datetime, *, now: datetime) -> datetime:
@@ -63,7 +70,7 @@ def date_after_last_list(merchant: Merchant, changed_at: datetime, *, now: datet
     return min(max(changed_at, earliest), now)
 
 
-def hash_content(download: PriceList) -> str:
+def hash_content(download: PriceList, *, at: datetime) -> str:
     """Returns a value that changes with the file's cells, and on a date that a row names. Raises NoPriceListError.
 
     Its bytes would not do, since some services write a workbook anew for each download.
@@ -76,7 +83,7 @@ def hash_content(download: PriceList) -> str:
     except UnreadableFileError as error:
         raise NoPriceListError(str(error)) from error
     with suppress(UnreadableFileError):  # the merchant's settings may make it readable
-        for row in open_rows(data, name=download.file_name):
+        for row in open_rows(data, name=download.file_name, at=at):
             if isinstance(row, RawRow):
                 digest.update(f"{row.price} {row.availability}\n".encode(errors="replace"))
     return digest.hexdigest()
@@ -89,10 +96,23 @@ def take(source: PriceSource, download: PriceList, *, now: datetime) -> None:
         assert source.file is not None  # we only ask for changes while we have the content
         content = files.open_file(source.file).read()
         download = replace(download, data=content, file_name=source.file.name, charset=source.file.charset)
-    digest = hash_content(download)
-    if digest != source.digest:
+    digest = hash_content(download, at=now)
+    if digest == source.digest:
+        _follow_up_unchanged(source, now)
+    else:
         _take_edition(source, store(source, source.merchant, download, now=now), download, digest)
     _review_last_edition(source, now)
+
+
+def _follow_up_unchanged(source: PriceSource, now: datetime) -> None:
+    """Does what another import of the file would, except that it confirms no price."""
+    last = files.select_sent().filter(merchant=source.merchant_id).order_by("-pk").first()
+    is_waiting = drafts.select_of_links().filter(link_id=source.pk).exists()
+    if last is None or last.link_id != source.pk or last.is_importing or is_waiting:
+        return
+    if last.status == CatalogueFile.Status.DONE:
+        missing_rows.sell_out_missed_twice(last, missed_by=last.as_of, fenced=transaction.atomic, now=now)
+    column_choices.read_again_if_outdated(last, now=now)
 
 
 def _take_edition(source: PriceSource, draft: CatalogueFile, download: PriceList, digest: str) -> None:
@@ -130,6 +150,7 @@ def _review_last_edition(source: PriceSource, now: datetime) -> None:
     if last and last.link_id == source.pk and (failure := leases.describe_failure(last)):
         raise FileRefusedError(failure)
 
-    if source.failures or source.succeeded_at is None:  # following a link again resets its failures
-        whole_list.bring_back(merchant=source.merchant, reasons=[EndReason.SHOP_UNREADABLE], now=now)
-    PriceSource.objects.filter(pk=source.pk).update(succeeded_at=now, failures=0, error="")
+    with transaction.atomic():
+        followed = PriceSource.objects.filter(pk=source.pk, paused_at=None, stopped_at=None)
+        if followed.update(succeeded_at=now, failures=0, error=""):
+            whole_list.bring_back(merchant=source.merchant, reasons=ENDS_WHILE_UNCHECKED, now=now)

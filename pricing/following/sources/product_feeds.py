@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 from contextlib import suppress
 from dataclasses import replace
+from datetime import datetime
 from itertools import islice
 
 from django.utils import timezone
@@ -44,7 +45,7 @@ def find_feed(page: Download, url: str) -> PriceList:
     listed = _to_price_list(page, Kind.FEED, url)
     links: set[str] = set()
     with suppress(UnreadableFileError):  # the preview reports it
-        rows = open_rows(page.body or b"", name=listed.file_name)
+        rows = open_rows(page.body or b"", name=listed.file_name, at=timezone.now())
         links.update(row.url for row in islice(rows, LINKS_COMPARED) if isinstance(row, RawRow) and row.url)
     website = _find_website({read_link(link, website=website_of(page.url)) for link in links})
     return replace(listed, website=website, name=host_name(website), links=frozenset(links))
@@ -56,10 +57,10 @@ def _find_website(product_links: set[str]) -> str:
     return websites.pop() if len(websites) == 1 else ""
 
 
-def open_rows(data: bytes, *, name: str) -> Rows:
+def open_rows(data: bytes, *, name: str, at: datetime) -> Rows:
     """Reads a file without any merchant's settings. Raises UnreadableFileError."""
     stream = io.BytesIO(data)
-    return open_catalogue(stream, name=name, settings=FileSettings(), limits=file_limits(), now=timezone.now()).rows
+    return open_catalogue(stream, name=name, settings=FileSettings(), limits=file_limits(), now=at).rows
 
 
 def read_feed(source: PriceSource, url: str, *, is_stored: bool) -> PriceList:

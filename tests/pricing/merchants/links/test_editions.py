@@ -7,6 +7,7 @@ from django.core import mail
 from django.utils import timezone
 from django.utils.http import http_date
 
+from alerts.models import Alert
 from pricing.following.sources import linked_files
 from pricing.following.sources.product_feeds import read_feed
 from pricing.models import AnyOffer, CatalogueFile, CatalogueSettings, Merchant, PriceSource, Wine
@@ -148,10 +149,26 @@ def test_an_unreadable_edition_changes_nothing_and_says_why(operator, hosted):
     assert (check_link().error, CatalogueFile.objects.count()) == ("", 1)
 
 
-def test_a_wine_that_an_edition_lacks_is_out_of_stock(operator, hosted):
+@pytest.mark.parametrize("next_price", [155, 150])
+def test_a_wine_that_two_checks_miss_is_out_of_stock(operator, hosted, next_price):
+    cast.alert(None, kind=Alert.Kind.BACK, wine=Wine.objects.get(name__contains="Talbot"))
     hosted.body = csv(f"{MONTROSE},155", f"{MEYNEY},32", head=HEAD)
+    assert (check_link().error, prices()) == ("", [32, 155])
+    hosted.body = csv(f"{MONTROSE},{next_price}", f"{MEYNEY},32", head=HEAD)
     check_link()
     assert reasons() == {"", EndReason.NO_LONGER_LISTED}
+
+    hosted.body = edition()
+    check_link()
+    assert len(mail.outbox) == 1
+
+
+def test_a_wine_that_one_faulty_export_lacks_is_not_back_in_stock(operator, hosted):
+    cast.alert(None, kind=Alert.Kind.BACK, wine=Wine.objects.get(name__contains="Talbot"))
+    hosted.body = csv(f"{MONTROSE},155", f"{MEYNEY},32", head=HEAD)
+    check_link()
+    hosted.body = edition()
+    assert (check_link().error, prices(), mail.outbox) == ("", [32, 62, 155], [])
 
 
 def test_a_much_shorter_edition_with_new_prices_is_no_list_of_changes(operator, hosted):
