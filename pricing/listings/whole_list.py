@@ -36,7 +36,7 @@ def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datet
     ended = state.locking_rows().filter(merchant=merchant, reason__in=reasons, last_price__isnull=False)
     lists = CatalogueFile.objects.filter(merchant=merchant, status=CatalogueFile.Status.DONE, is_copy=False)
     if imported_at := lists.order_by("-pk").values_list("finished_at", flat=True).first():
-        ended = ended.exclude(in_file=False, state_since__lt=imported_at)  # such as those of its former shop
+        ended = ended.exclude(state_since__lt=imported_at)  # that list has not given them a price
     with transaction.atomic():
         listings = list(ended)
         lock_wines(listing.wine_id for listing in listings)  # all at once, in their order

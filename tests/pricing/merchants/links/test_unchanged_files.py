@@ -14,6 +14,7 @@ from tests.helpers.catalogues.importing import csv
 from tests.helpers.catalogues.uploading import offers, press
 from tests.helpers.pages.forms import open_form
 from tests.helpers.sources.linking import (
+    MONTROSE,
     TALBOT,
     add,
     check_link,
@@ -89,3 +90,14 @@ def test_an_answer_for_the_next_list_leaves_the_unchanged_file_alone(operator, i
     form = open_form(operator, "/admin/pricing/cataloguesettings/mch_1/change/", "Save")
     form.send(operator, currency="GBP", since="next")
     assert (check_link().error, offers()) == ("", ["62.00 EUR included"])
+
+
+@pytest.mark.parametrize("row", [f"1,{TALBOT},1.2.3", "1,,70"])
+def test_a_price_from_before_a_pause_does_not_stand_in_for_an_unreadable_row(operator, file_hosts, row):
+    head, other = "SKU,Wine,Price incl. VAT (GBP)", f"2,{MONTROSE},155"
+    hosted = file_hosts.file(csv(f"1,{TALBOT},48", other, head=head), "/list.csv")
+    add(operator, hosted.url)
+    press(open_merchant(operator), "Pause merchant")
+    hosted.body = csv(row, other, head=head)
+    wait(press(open_merchant(operator), "Resume merchant"))
+    assert (check_link().error, prices()) == ("", [155])
