@@ -28,13 +28,6 @@ def end_all_offers(*, merchant: Merchant, now: datetime, reason: EndReason = End
         return of_listings + lapse_offers(merchant=merchant, wine_ids=wine_ids, seen_before=now, reason=reason, now=now)
 
 
-def put_online(*, merchant: Merchant, now: datetime) -> None:
-    """Undoes the pause or removal of a merchant with a list."""
-    with transaction.atomic():
-        CatalogueSettings.objects.filter(merchant=merchant).update(offline="")
-        bring_back(merchant=merchant, reasons=[EndReason.SHOP_PAUSED, EndReason.NO_LONGER_FOLLOWED], now=now)
-
-
 def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datetime) -> None:
     """Puts the listings on sale again that have ended for one of these reasons, unless their list is too old by now."""
     is_too_old = CatalogueSettings.objects.filter(merchant=merchant, as_of__lt=now - settings.MERCHANT_SILENCE_LIMIT)
@@ -43,7 +36,7 @@ def bring_back(*, merchant: Merchant, reasons: Collection[EndReason], now: datet
     ended = state.locking_rows().filter(merchant=merchant, reason__in=reasons, last_price__isnull=False)
     lists = CatalogueFile.objects.filter(merchant=merchant, status=CatalogueFile.Status.DONE, is_copy=False)
     if imported_at := lists.order_by("-pk").values_list("finished_at", flat=True).first():
-        ended = ended.exclude(in_file=False, state_since__lt=imported_at)  # such as those of its former shop
+        ended = ended.exclude(state_since__lt=imported_at)  # that list has not given them a price
     with transaction.atomic():
         listings = list(ended)
         lock_wines(listing.wine_id for listing in listings)  # all at once, in their order
