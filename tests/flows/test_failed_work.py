@@ -17,6 +17,7 @@ from jobs.errors import PermanentError
 from jobs.failed_work import Work, find_failure
 from jobs.models import DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
+from jobs.tasks.messages import import_task
 from jobs.testing import run_pending
 from pricing.catalogues import files
 from pricing.feeds.credentials import create_key
@@ -296,3 +297,12 @@ def test_a_purchase_whose_charge_failed_says_so(provider):
     run_pending(REDRIVES, "purchase-payment")
     fail("purchase-mail", ANY_HANDLER)
     assert "Your order is paid, but we couldn’t send an email" in buyers_page(purchase)
+
+
+def test_a_queued_reading_with_the_tasks_former_path_still_makes_the_preview(operator):
+    with mock.patch.object(drafts, "BYTES_IN_REQUEST", 0):
+        page = upload(operator, LIST)
+    Delivery.objects.all().delete()
+    import_task("pricing.uploads.previews.read_draft").enqueue(CatalogueFile.objects.get().pk)
+    run_pending("tasks-default")
+    assert "Publish prices" in reload(page).text
