@@ -9,6 +9,7 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.errors import PermanentError
+from jobs.models import Process
 from jobs.testing import run_job, run_pending
 from pricing.models import Wine
 from tests.helpers.cast import described, person
@@ -63,6 +64,20 @@ def test_a_long_file_is_read_and_imported_by_a_worker(alice, long_files):
     assert read(finish(alice)).count("Imported 3 bottles, 2 of them valued at $2,400.00 in all.") == 1
     assert stock() == {"Morgon": 2, "Fleurie": 1}
     assert not ImportStep.objects.exists()
+
+
+def test_the_waiting_page_says_when_no_worker_runs(alice, long_files):
+    upload(alice, WINES)
+    assert "problem on our side" in get(alice, WAITING)
+    with mock.patch.object(Process, "is_worker_running", return_value=True):
+        assert "problem on our side" not in get(alice, WAITING)
+
+
+def test_back_to_the_columns_of_a_replaced_preview_leads_to_the_new_one(alice):
+    first, second = upload(alice, WINES), upload(alice, WINES)
+    page = alice.get(f"{first}/columns").text
+    assert f'<a href="{second}">Open your latest preview of wines.csv</a>' in page
+    assert "upload it again" not in page
 
 
 def test_a_short_file_needs_no_worker(alice):

@@ -13,6 +13,8 @@ from django.utils.html import format_html
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_safe
 
+from jobs.lib import database
+from jobs.models import Process
 from winecellar.cellars.household import labels as household_labels
 from winecellar.cellars.household.copies import needs_answer
 from winecellar.cellars.import_steps import Kind, find_step, start_step
@@ -58,7 +60,8 @@ def waiting_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     step = find_step(signed_in_user(request).pk)
     if step is None or step.is_finished:
         return redirect("import-result")
-    return render(request, "cellar/import_step.html", {"step": step})
+    context = {"step": step, "has_worker": Process.is_worker_running(database.now())}
+    return render(request, "cellar/import_step.html", context)
 
 
 @own_cellar

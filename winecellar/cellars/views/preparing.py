@@ -5,6 +5,8 @@ from collections.abc import Callable
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import render
 
+from jobs.lib import database
+from jobs.models import Process
 from pricing.regions.formats import format_count
 from winecellar.cellars.importing.apply.tasks import ask_to_prepare
 from winecellar.cellars.matching.facts import ManyUndescribedError, describing_at_most
@@ -26,5 +28,9 @@ class PreparingCellarMiddleware:
         if not isinstance(error, ManyUndescribedError):
             return None
         [cellar_id] = error.cellar_ids
-        context = {"rows": format_count(error.rows), "is_under_way": ask_to_prepare(cellar_id)}
+        context = {
+            "rows": format_count(error.rows),
+            "is_under_way": ask_to_prepare(cellar_id),
+            "has_worker": Process.is_worker_running(database.now()),
+        }
         return render(request, "cellar/preparing.html", context)

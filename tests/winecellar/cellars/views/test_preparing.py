@@ -35,6 +35,10 @@ def test_a_page_waits_for_one_task(alice, page):
     assert "Preparing your cellar" not in get(alice, page)
 
 
+def test_the_page_says_when_no_worker_runs(alice):
+    assert "delayed by a problem on our side" in get(alice, "/cellar")
+
+
 def test_a_page_describes_few_rows_itself(alice, two_new_rows):
     two_new_rows[0].delete()
     assert "Fleurie" in get(alice, "/cellar")
