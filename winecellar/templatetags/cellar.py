@@ -149,6 +149,12 @@ def date_words(value: date) -> SafeString:
 
 
 @register.filter
+def grouped(count: int | str) -> str:
+    """Returns “1,200”, as the reader's region writes it. A count that an old report lacks stays empty."""
+    return count if isinstance(count, str) else format_count(count)
+
+
+@register.filter
 def bottle_count(count: int) -> str:
     """Returns “1 bottle” or “1,200 bottles”."""
     return "1 bottle" if count == 1 else f"{format_count(count)} bottles"

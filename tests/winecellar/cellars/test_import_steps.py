@@ -80,6 +80,11 @@ def test_back_to_the_columns_of_a_replaced_preview_leads_to_the_new_one(alice):
     assert "upload it again" not in page
 
 
+def test_a_preview_groups_the_digits_of_its_counts(alice):
+    rows = "".join(f"Morgon,{vintage},60\n" for vintage in range(2000, 2020))
+    assert "New bottles 1,200" in get(alice, upload(alice, f"Wine,Vintage,Bottles\n{rows}"))
+
+
 def test_a_short_file_needs_no_worker(alice):
     accept(alice, upload(alice, WINES))
     assert stock() == {"Morgon": 2, "Fleurie": 1}
