@@ -22,7 +22,7 @@ from pricing.following.sources import rates
 from pricing.labels import CHOOSE
 from pricing.merchants import adding, labels
 from pricing.merchants.forms import NameField
-from pricing.models import CatalogueFile, CatalogueSettings, Merchant, PriceSource
+from pricing.models import CatalogueFile, CatalogueSettings, Merchant, PriceSource, RatesFile
 from pricing.previews import drafts, questions
 from pricing.previews import labels as preview_labels
 from pricing.previews.reading import ListPreview
@@ -153,8 +153,16 @@ class RatesForm(forms.Form):
         super().__init__(data)
         if source and currency not in ("", shown_currency()) and not rates.subscriptions().exists():
             self.fields["subscribes"] = forms.BooleanField(
-                label="Subscribe to daily exchange rates", help_text=labels.RATES_HELP, required=False, initial=True
+                label="Subscribe to daily exchange rates",
+                help_text=labels.RATES_HELP,
+                required=False,
+                initial=not RatesFile.objects.filter(followed_at__isnull=False).exists(),  # nobody has declined
+                show_hidden_initial=True,
             )
+
+    def is_declined(self) -> bool:
+        """Returns whether the operator has cleared the checkbox. A page with open questions does not have it."""
+        return "subscribes" in self.changed_data and not self.cleaned_data["subscribes"]
 
 
 class SinceForm(forms.Form):

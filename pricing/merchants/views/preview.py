@@ -147,6 +147,8 @@ def _take_answers(
 
     `is_stale`: the page has shown other answers or offers than the file has now.
     """
+    if forms.rates.is_declined():
+        log_action(request, rates.decline(now=timezone.now()), "Declined.")
     is_agreed = request.POST.get("act") == "publish" and not forms.is_open()
     if is_agreed and file.is_draft and drafts.is_outdated(file) and not publishing.find_newer_list(file):
         return redirect(flow.preview, file.pk)  # which reads it with the new settings
@@ -192,7 +194,5 @@ def _publish(request: HttpRequest, file: CatalogueFile, forms: PreviewForms, flo
     log_action(request, published, "Followed.")
     if forms.rates.cleaned_data.get("subscribes"):
         log_action(request, rates.subscribe(now=now), "Followed.")
-    elif forms.rates.fields:
-        log_action(request, rates.decline(now=now), "Declined.")
     messages.success(request, pricing_labels.NOW_FOLLOWING.format(shop=file.merchant.name))
     return redirect(flow.followed, published.pk)

@@ -105,6 +105,18 @@ def test_rates_that_were_declined_in_a_preview_stay_declined(client, settings, b
 
 
 @pytest.mark.slow
+def test_the_checkbox_stays_cleared_once_the_rates_are_declined(client, bank, open_shop):
+    staff(client, "add_pricesource", "change_pricesource")
+    page = press(open_preview(client, open_shop(currency="EUR").address), "Show offers", tax="included")
+    assert page.context["forms"].rates["subscribes"].value() is True
+    page = press(page, "Show offers", subscribes=[])
+    assert page.context["forms"].rates["subscribes"].value() is False
+
+    press(page, "Publish prices", subscribes="on")
+    assert rates.subscriptions().exists()
+
+
+@pytest.mark.slow
 def test_a_failed_download_is_shown(client, bank, settings):
     settings.EXCHANGE_RATES_URL = bank.shows("/moved", b"<!DOCTYPE html><html></html>")
     staff(client, "change_pricesource")
