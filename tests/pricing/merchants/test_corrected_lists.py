@@ -24,6 +24,7 @@ from pricing.models import (
     RemovedPrice,
     Wine,
 )
+from pricing.offers import release_held_prices
 from tests.helpers import cast
 from tests.helpers.catalogues.columns import open_choice, publish_choice
 from tests.helpers.catalogues.importing import csv, taken
@@ -230,3 +231,14 @@ def test_a_correction_is_no_sign_of_life(operator, shop):
     open_form(operator, SETTINGS, "Save").send(operator, currency="EUR", since="start")
     import_queued()
     assert (offers(), lapses.senders_with_offers().get().heard_at) == (["60.00 EUR included"], file.received_at)
+
+
+@pytest.mark.parametrize("is_rejected", [False, True])
+def test_its_report_names_no_price_that_is_held_or_rejected(operator, shop, is_rejected):
+    send(shop, f"{RIOJA},14", f"{BAROLO},60", days_ago=3)
+    send(shop, f"{RIOJA},15", f"{BAROLO},6000", days_ago=2)
+    change_answers(operator, currency="EUR", since="start")
+    if is_rejected:
+        release_held_prices.reject(held_id=HeldPrice.objects.get().pk)
+    (dearer,) = operator.get("/shops/merchants/mch_1").context["changes"]
+    assert (dearer.heading, dearer.total, [wine.price for wine in dearer.wines]) == ("Dearer", 1, ["€15.00"])
