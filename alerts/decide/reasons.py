@@ -24,9 +24,9 @@ BACK_AGAIN = "Back in stock, soon after your last alert. We’ll check again lat
 IN_STOCK_ALREADY = "In stock now. We’ll notify you when it sells out and comes back."
 PRICE_NOTED = "In stock now. We’ll notify you when the price drops."
 NOT_MET = {
-    AlertKind.THRESHOLD: "Above your price right now.",
+    AlertKind.THRESHOLD: "Above your price.",
     AlertKind.PERCENT: "Not down by your percentage yet.",
-    AlertKind.LOW: "Not a new low right now.",
+    AlertKind.LOW: "Not a new low.",
     AlertKind.ANY: "Below the prices that you search for.",
 }
 

@@ -101,7 +101,7 @@ def test_a_return_soon_after_the_last_one_names_no_price():
 @pytest.mark.parametrize(
     ("alert", "memory", "situation", "reason"),
     [
-        pytest.param(AT_160, WineMemory(), wine(offer(170)), "Above your price right now.", id="not yet"),
+        pytest.param(AT_160, WineMemory(), wine(offer(170)), "Above your price.", id="not yet"),
         pytest.param(AT_160, MET, wine(), "No longer available at your price.", id="no offer is left"),
         pytest.param(
             AT_160,
