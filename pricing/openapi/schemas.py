@@ -89,7 +89,7 @@ _OBSERVATION_FIELDS: dict[str, Schema] = {
     ),
     "terms": _object(
         "Leave it out for one bottle at an ordinary price. You can offer a wine on several terms. Each is an offer of "
-        "its own, which you also withdraw with its terms.",
+        "its own, so also send its terms when you mark it as out of stock.",
         {
             "basis": {"description": "What the price leaves out. The default is `ordinary`.", "enum": list(BASES)},
             "bottles": {
@@ -276,12 +276,15 @@ def _result(name: str, reasons: Iterable[str]) -> Schema:
         name: _text(),
         "wine_id": _text(),
         "applied": {
-            "description": "True if this is now your current price, or if your offer was withdrawn.",
+            "description": "True if this is now your current price, or if your offer is now out of stock.",
             "type": "boolean",
         },
         # Only sent if true. No "const" here, for which openapi-python-client generates broken code.
-        "withdrawn": {"description": "True if your offer was withdrawn.", "type": "boolean"},
-        "returned": {"description": "True if an ended offer is back at its old price.", "type": "boolean"},
+        "withdrawn": {"description": "True if your offer is now out of stock.", "type": "boolean"},
+        "returned": {
+            "description": "True if an offer that was out of stock or unconfirmed is back at its old price.",
+            "type": "boolean",
+        },
         "reason": {"description": "Why it was not applied.", "enum": sorted({*intake.REASONS.values(), *reasons})},
         "held": {
             "description": "`suspect`: we check the price first. `no rate`: we wait for an exchange rate.",

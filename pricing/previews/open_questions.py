@@ -76,7 +76,7 @@ def _ask_about_columns(now: datetime) -> Iterator[Condition]:
 
 
 def find_remedy(merchant_id: str) -> tuple[str, str]:
-    return "Answer the question", reverse("list-merchant", args=[merchant_id])
+    return "Answer question", reverse("list-merchant", args=[merchant_id])
 
 
 HEALTH_CHECK = HealthCheck(

@@ -96,8 +96,8 @@ def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_i
 @pytest.mark.parametrize(
     ("data", "reason", "remedy"),
     [
-        (UNCLEAR, "Is “Price USD”", "Answer the question"),
-        (csv("Cuvée 1,20", head="Foo,Bar"), "column", "Answer the question"),
+        (UNCLEAR, "Is “Price USD”", "Answer question"),
+        (csv("Cuvée 1,20", head="Foo,Bar"), "column", "Answer question"),
         (b"<html><body>Sign in</body></html>", "web page", "Show price list"),
         (csv(row(1, currency="XYZ")), "None of its rows could be used", "Show price list"),
     ],

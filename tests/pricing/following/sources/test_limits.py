@@ -225,7 +225,7 @@ def test_a_shop_is_read_although_it_never_sends_one_product_page(site):
 def test_after_lasting_refusals_the_page_says_what_helps(client, site, answer, cause):
     site.answers["/robots.txt"] = answer
     source, operator = preview(site.url("/")), staff(client, "view_pricesource")
-    assert "We continue where we stopped" in operator.get(f"/shops/{source.pk}").content.decode()
+    assert "Next attempt:" in operator.get(f"/shops/{source.pk}").content.decode()
     wait_to_the_end(source)
     text = operator.get(f"/shops/{source.pk}").content.decode()
     assert cause in text

@@ -50,7 +50,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["20.00"] * 3
     assert Merchant.objects.get().name == "The Corner"
-    assert "all its offers end" in client.get(url).text
+    assert "all its offers become unconfirmed" in client.get(url).text
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
@@ -88,7 +88,7 @@ def test_a_shop_that_is_followed_again_is_called_by_its_name(client: Client, ope
     url = reverse("list-merchant", args=[source.merchant_id])
     press(client.get(url), "Remove merchant")
     page = press(client.get(url), "Follow again")
-    assert [str(each) for each in page.context["messages"]] == ["The Corner is no longer paused or removed."]
+    assert [str(each) for each in page.context["messages"]] == ["The Corner is active again."]
 
 
 @pytest.mark.slow
@@ -217,7 +217,7 @@ def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop:
     check(source)
     for path in ("/shops", reverse("followed-shop", args=[source.pk])):
         page = Page(client.get(path, follow=True).text)
-        warning = "1 price looks wrong, so it is not online, and neither is the price before it. Review held prices"
+        warning = "1 price looks wrong, so its offer is unconfirmed. Review held prices"
         assert page.words.count(warning) == 1
         (link,) = [link["href"] for link in page.all("a") if "heldprice" in link["href"]]
         assert client.get(link).context["cl"].result_count == 1

@@ -1,5 +1,6 @@
 """A link's file is published whenever it changes, unless it raises a question, and is as old as its last change."""
 
+import re
 from datetime import timedelta
 
 import pytest
@@ -125,6 +126,18 @@ def test_an_edition_that_no_longer_states_its_vat_waits_for_the_answer(operator,
     assert [(group.heading, group.total) for group in preview.context["changes"]] == [("Cheaper", 1)]
     publish(preview, tax="excluded")
     assert ("48.00 GBP excluded" in offers(), check_link().error, alarms()) == (True, "", [])
+
+
+def test_the_page_points_to_a_waiting_edition_only_until_it_is_discarded(operator, hosted):
+    hosted.body = edition(48, head="Wine,Price (GBP)")
+    check_link()
+    page = open_merchant(operator)
+    assert "Open preview" in page.text
+    assert not re.search(r"<details open>\s*<summary>Upload a list", page.text)
+
+    press(operator.get(f"/shops/lists/{page.context['status'].waiting_edition.pk}"), "Discard preview")
+    page = open_merchant(operator)
+    assert ("Open preview" in page.text, "we have not published it" in page.text) == (False, True)
 
 
 def test_a_mended_edition_replaces_one_that_waits(operator, hosted):
