@@ -100,10 +100,10 @@ def test_many_changes_are_counted_and_the_first_named(operator, shop, monkeypatc
 
 
 def test_changes_that_were_stored_without_terms_are_shown(operator, shop):
-    file = taken(shop, csv("Marten Rioja 2018,14", head="Wine,Price"))
+    file = taken(shop, JANUARY)
     del file.changes[changes.NEW]["wines"][0]["terms"]
     file.save(update_fields=["changes"])
-    assert "New: 1" in operator.get(f"/shops/merchants/{shop.pk}").text
+    assert "New: 9" in operator.get("/shops/merchants/mch_1").text
 
 
 def test_a_list_that_came_in_another_way_is_answered_on_this_page(operator, shop):
