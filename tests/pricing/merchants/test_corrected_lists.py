@@ -26,6 +26,7 @@ from pricing.models import (
     RemovedPrice,
     Wine,
 )
+from pricing.offers import release_held_prices
 from tests.helpers import cast
 from tests.helpers.catalogues.columns import open_choice, publish_choice
 from tests.helpers.catalogues.importing import csv, taken
@@ -274,3 +275,14 @@ def test_a_removed_price_stays_removed(operator, shop, answer, currency):
     remove_prices(wine_id=typo.wine_id, event_ids=[typo.event_id], now=timezone.now())
     change_answers(operator, since="start", **answer)
     assert history() == {f"{price} {currency}" for price in (60, 66, 12, 13, 14, 15)}
+
+
+@pytest.mark.parametrize("is_rejected", [False, True])
+def test_its_report_names_no_price_that_is_held_or_rejected(operator, shop, is_rejected):
+    send(shop, f"{RIOJA},14", f"{BAROLO},60", days_ago=3)
+    send(shop, f"{RIOJA},15", f"{BAROLO},6000", days_ago=2)
+    change_answers(operator, currency="EUR", since="start")
+    if is_rejected:
+        release_held_prices.reject(held_id=HeldPrice.objects.get().pk)
+    (dearer,) = operator.get("/shops/merchants/mch_1").context["changes"]
+    assert (dearer.heading, dearer.total, [wine.price for wine in dearer.wines]) == ("Dearer", 1, ["€15.00"])
