@@ -54,20 +54,6 @@ def list_changes(noted: changes.Changes | None) -> list[ChangeGroup]:
     return groups
 
 
-def list_published_changes(file: CatalogueFile) -> list[ChangeGroup]:
-    """Leaves out the prices that are held or were rejected, which the report of a corrected list still has."""
-    reasons = (EndReason.PRICE_HELD, EndReason.RETURN_HELD, EndReason.PRICE_REJECTED)
-    doubted = set(AnyOffer.objects.filter(merchant=file.merchant_id, reason__in=reasons).values_list("wine", "terms"))
-    noted = dict(file.changes or {})
-    for kind in noted.keys() & {changes.NEW, changes.CHEAPER, changes.DEARER}:
-        stored = noted.pop(kind)
-        # Older reports name no terms.
-        wines = [wine for wine in stored["wines"] if (wine["wine_id"], wine.get("terms", "")) not in doubted]
-        if count := stored["count"] - len(stored["wines"]) + len(wines):
-            noted[kind] = {"count": count, "wines": wines}
-    return list_changes(noted)
-
-
 def _show_change(stored: dict[str, Any]) -> ChangedWine:
     def show(price: str) -> str:
         return format_money(Decimal(price), stored["currency"]) if stored["currency"] else price

@@ -33,6 +33,7 @@ from pricing.history import moved_prices, reduction_store, removing
 from pricing.history.moved_prices import WinePriceEvent
 from pricing.listings import state
 from pricing.listings.identifying.wines import describe
+from pricing.listings.recording import find_doubted_offers
 from pricing.listings.settling import lock_wines
 from pricing.models import AnyOffer, CatalogueFile, Listing, Wine
 from pricing.offers.services import OfferChanges
@@ -343,9 +344,14 @@ def _report_changes(correction: _Correction, reader: kept_lists.KeptListReader) 
         before = lists[-2] if len(lists) > 1 else None
         if previous and not before and previous not in correction.misread:
             before = reader.read(previous, previous.read_with, until=previous.after_last_row)
+        doubted = find_doubted_offers(file.merchant, {wine_id for wine_id, _ in last.rows})
         if previous is None:
-            changes.compare(file.changes, (), last.on_sale)
+            changes.compare(file.changes, (), _list_undoubted(last, doubted))
         elif before and before.file.coverage == last.file.coverage == Coverage.WHOLE:
-            changes.compare(file.changes, before.on_sale, last.on_sale)
+            changes.compare(file.changes, _list_undoubted(before, doubted), _list_undoubted(last, doubted))
     with leases.fenced(file):
         file.save(update_fields=["changes"])
+
+
+def _list_undoubted(kept: KeptList, doubted: set[WineTerms]) -> list[changes.OnSale]:
+    return [each for each in kept.on_sale if (each.wine_id, each.terms) not in doubted]

@@ -81,7 +81,7 @@ def _describe_lists(request: HttpRequest, status: MerchantStatus) -> dict[str, A
         page = Paginator(selectors.select_without_offer(imported), PAGE_SIZE).get_page(request.GET.get("page"))
         without_offer = list(selectors.explain(imported, list(page)))
         context |= {
-            "changes": selectors.list_published_changes(imported),
+            "changes": selectors.list_changes(imported.changes),
             "rejected_rows": selectors.list_rejected_rows(imported) if page.number == 1 else [],
             "without_offer": without_offer,
             "has_unknown_products": any(row.reason == NO_SIGN_OF_WINE for row in without_offer),

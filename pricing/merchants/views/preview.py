@@ -164,12 +164,7 @@ def _take_answers(
 
     answers, since = forms.changed_answers(), forms.since.changed_answer()
     if answers or since:
-        if not file.is_draft:
-            file = adding.reopen(file, answers, now=timezone.now())
-        elif answers:
-            drafts.answer(file, answers, forms.asked(), since=since)
-        else:
-            drafts.answer_since(file, since)
+        file = _save_answers(file, answers, forms.asked(), since=since)
         messages.info(request, labels.REPLACES_ANSWERS if is_stale else labels.CHECK_OFFERS)
     elif forms.since.is_open():
         messages.error(request, answers_labels.SINCE_MISSING)
@@ -181,6 +176,17 @@ def _take_answers(
     elif is_agreed and (response := _publish(request, file, forms, flow)):
         return response
     return redirect(flow.preview, file.pk)
+
+
+def _save_answers(file: CatalogueFile, answers: drafts.Answers, asked: drafts.Asked, *, since: str) -> CatalogueFile:
+    """Returns the draft that has them. A published file gets a new one."""
+    if not file.is_draft:
+        return adding.reopen(file, answers, now=timezone.now())
+    if answers:
+        drafts.answer(file, answers, asked, since=since)
+    else:
+        drafts.answer_since(file, since)
+    return file
 
 
 def _publish(request: HttpRequest, file: CatalogueFile, forms: PreviewForms, flow: ShopFlow) -> HttpResponse | None:

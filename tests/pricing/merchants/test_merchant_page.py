@@ -99,13 +99,6 @@ def test_many_changes_are_counted_and_the_first_named(operator, shop, monkeypatc
     assert (group.heading, group.total, len(group.wines)) == ("New", 9, 2)
 
 
-def test_changes_that_were_stored_without_terms_are_shown(operator, shop):
-    file = taken(shop, JANUARY)
-    del file.changes[changes.NEW]["wines"][0]["terms"]
-    file.save(update_fields=["changes"])
-    assert "New: 9" in operator.get("/shops/merchants/mch_1").text
-
-
 def test_a_list_that_came_in_another_way_is_answered_on_this_page(operator, shop):
     taken(shop, csv("Hollin Barolo 2019,6,60.00", head="Wine,Pack,Price incl. VAT (EUR)"))
     page = operator.get("/shops/merchants/mch_1")

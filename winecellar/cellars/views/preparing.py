@@ -11,7 +11,7 @@ from pricing.regions.formats import format_count
 from winecellar.cellars.importing.apply.tasks import ask_to_prepare
 from winecellar.cellars.matching.facts import ManyUndescribedError, describing_at_most
 
-ROWS_IN_REQUEST = 5_000  # a few seconds
+ROWS_IN_REQUEST = 2_000  # a few seconds
 
 
 class PreparingCellarMiddleware:
