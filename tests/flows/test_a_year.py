@@ -99,6 +99,7 @@ class Shop:
     read_at: datetime | None = None
     seen: dict[str, int] = field(default_factory=dict)  # the offers that count
     times_missing: dict[str, int] = field(default_factory=dict)
+    first_missed_at: dict[str, datetime] = field(default_factory=dict)
 
     def pass_day(self, dice):
         if self.days_of_trouble:
@@ -131,9 +132,20 @@ class Shop:
                 changes.append(OfferChange(wine, self.name, cents, is_first_import=is_first_import))
         for wine in sorted(self.times_missing.keys() - listed):
             self.times_missing[wine] += 1
+            if self.times_missing[wine] == 1:
+                self.first_missed_at[wine] = self.read_at
             if wine in self.seen or self.times_missing[wine] == 2:
                 changes.append(OfferChange(wine, self.name, None, is_lapse=wine in self.seen))
         self.seen = listed
+        return changes
+
+    def sell_out(self, now):
+        """A wine has also sold out a week after it was missing once, as of that time."""
+        changes = []
+        for wine, missed_at in sorted(self.first_missed_at.items()):
+            if self.times_missing[wine] == 1 and now - missed_at >= 7 * DAY:
+                self.times_missing[wine] = 2
+                changes.append(OfferChange(wine, self.name, None, age=now - missed_at))
         return changes
 
     def lapse(self, now):
@@ -216,10 +228,14 @@ class SimulatedYear:
         self.compare(held_back, is_one_list=False)
         for shop in self.shops:
             if self.read(shop):
-                self.compare(self.reference.process(shop.see_list(), self.clock.now))
+                reports = self.reference.process(shop.sell_out(self.clock.now), self.clock.now)
+                self.compare(reports + self.reference.process(shop.see_list(), self.clock.now))
         run_job("unconfirmed-offers")
         for shop in self.shops:
             self.check_lapse(shop)
+        run_job("missing-wines")
+        sold_out = [change for shop in self.shops for change in shop.sell_out(self.clock.now)]
+        self.compare(self.reference.process(sold_out, self.clock.now))
 
     def read(self, shop):
         """Checks the shop while that is due, for an hour. Returns whether we got its list."""
