@@ -65,7 +65,10 @@ def _take_out_mixed_history(right, corrected):
 
     While they were one wine, the shop had one offer, and no event recorded the changes of its dearer listing. So
     each wine may lack some prices there, also as the last one of an ended offer. It has none of the other's.
+    A list's report compares by wine, so those of that time say what happened to the one offer.
     """
+    for site in (right, corrected):
+        site["reports"].pop(("mch_c", "meanwhile"), None)
     for key in [(TALBOT, "mch_c"), (GLORIA, "mch_c")]:
         true_prices = set(right["prices"].pop(key, ()))
         assert set(corrected["prices"].pop(key, ())) <= true_prices

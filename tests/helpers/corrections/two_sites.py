@@ -51,6 +51,7 @@ class WineSite:
         self.clock, self.folder, self.mistake = clock, folder, mistake
         self.wine_ids, self.correction = {}, None
         self.emails_of_undo, self.emails = [], []
+        self.erred_at = self.undone_at = None
         mail.outbox = []
 
     def take(self, steps):
@@ -128,6 +129,7 @@ class WineSite:
     def err(self):
         talbot, gloria, now = self.wine_ids[TALBOT], self.wine_ids[GLORIA], timezone.now()
         listing = Listing.objects.get(merchant=shop("a"), wine=talbot)
+        self.erred_at = now
         with acting_as(Role.WEB):
             if self.mistake == "merge":
                 self.correction = services.merge(wine_id=talbot, into_id=gloria, now=now)
@@ -140,7 +142,7 @@ class WineSite:
         self._work()
 
     def undo(self):
-        heard_before = self._read_heard_at()
+        heard_before, self.undone_at = self._read_heard_at(), timezone.now()
         if self.correction:
             with acting_as(Role.WEB):
                 services.undo(correction_id=self.correction.pk, now=timezone.now())
@@ -166,6 +168,10 @@ class WineSite:
             return dict(found)
 
         alerts, held = Alert.objects.order_by("pk"), Bottle.objects.select_related("cellar").order_by("pk")
+        reports = defaultdict(list)
+        for file in CatalogueFile.objects.order_by("pk"):
+            when = "meanwhile" if self.erred_at < file.as_of < self.undone_at else "before or after"
+            reports[file.merchant_id, when].append(_read_report(file))
         return {
             "families": sorted(map(sorted, members.values())),
             "listings": sorted(rows(Listing.objects, "merchant", "source_id", "wine", "state", "reason")),
@@ -173,7 +179,7 @@ class WineSite:
             "prices": by_offer(PriceHistory.objects.order_by("observed_at"), "price_usd"),
             "stock": by_offer(Availability.objects.order_by("observed_at"), "price_usd", "is_lapse"),
             "arrivals": sorted(rows(Arrival.objects, "wine", "merchant")),
-            "reports": [_read_report(file) for file in CatalogueFile.objects.order_by("pk")],
+            "reports": dict(reports),
             "alerts": rows(alerts, "wine", "kind", "target"),
             # Whether a new low is “met” depends on the emails in between.
             "states": rows(alerts.exclude(kind="low"), "wine", "kind", "target", "state"),
