@@ -112,6 +112,8 @@ def test_offers_that_depend_on_a_question_lapse_and_return_without_news(shop, co
 
 @pytest.mark.expensive
 def test_confirming_the_columns_ends_the_question_and_withdraws_nothing(shop, correct):
+    shop.tax = "included"  # or the preview would ask, and that answer is a correction
+    shop.save()
     imported_by_older_release(shop, BRANDS, brand="")
     again = correct(taken(shop, BRANDS, hours=24), {})
     assert (again.read_with.is_correction, len(offers()), list(find_open_questions(at(25)))) == (False, 2, [])
