@@ -47,7 +47,8 @@ def post(merchant, price, *, hours):
 
 
 def sell_out(merchant, *, hours):
-    missing_rows._sell_out(merchant, as_of=at(hours), fenced=transaction.atomic, now=at(hours))
+    missed_by = at(hours) - missing_rows.SOLD_OUT_AFTER
+    missing_rows._sell_out(merchant, missed_by=missed_by, fenced=transaction.atomic, now=at(hours))
 
 
 @transaction.atomic
