@@ -38,9 +38,10 @@ SELECT 'wn_c' || n, 'Wine ' || n, 'Producer ' || n % 5000, 1980 + n % 45, 750, '
        '', ''
 FROM generate_series(1, {wines}) n;
 INSERT INTO pricing_offer (merchant_id, wine_id, price_usd, native_price, native_currency, occurred_at, event_id,
-                           seen_at, withdrawn_at)
+                           seen_at, withdrawn_at, state, reason)
 SELECT 'mch_' || m, 'wn_c' || n, usd, CASE WHEN m = 3 THEN usd / 1.25 END, CASE WHEN m = 3 THEN 'EUR' ELSE '' END,
-       timestamptz '{slot}' - interval '60 days', 'evt', seen_at, CASE WHEN age >= 30 THEN seen_at END
+       timestamptz '{slot}' - interval '60 days', 'evt', seen_at, CASE WHEN age >= 30 THEN seen_at END,
+       CASE WHEN age >= 30 THEN 'out_of_stock' ELSE 'on_sale' END, CASE WHEN age >= 30 THEN 'sold_out' ELSE '' END
 FROM generate_series(1, {wines}) n, generate_series(1, 3) m,
      LATERAL (SELECT 10 + (n * 7919 + m * 104729) % 6000 * 0.05 AS usd, (n * m) % 60 AS age) price,
      LATERAL (SELECT timestamptz '{slot}' - age * interval '1 day' AS seen_at) last_check
