@@ -4,7 +4,8 @@ The cheapest listing on sale sets the price. Without one, the offer has the stat
 ended last. There are two exceptions:
 
 1. A listing that we no longer believe does not compete. rivals.py says which these are.
-2. While a listing waits for its shop's answer, no other takes over, or that answer would look like a drop.
+2. While a listing waits for its shop's answer, no other takes over and the offer does not sell out. Otherwise that
+   answer would look like a drop or a return.
 
 An offer only moves forward in time, so a price that is older than the offer enters just the history, and what the API
 has had since stays. But an offer never keeps a price that its listings have lost: see `_put_in_order`.
@@ -75,6 +76,12 @@ class _Offer(NamedTuple):
         if self.stored is None or self.stored.state != SaleState.ON_SALE:
             return False
         return not any(rivals.has_price_of(listing, self.stored) for listing in self.listings)
+
+    @property
+    def awaiting_reason(self) -> EndReason | None:
+        """Returns the reason of a listing that waits for its shop's answer, if any does."""
+        reasons = {listing.reason for listing in self.listings}
+        return next((reason for reason in AWAITING_SHOP if reason in reasons), None)
 
 
 def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
@@ -193,7 +200,7 @@ def _list_heirs(offer: _Offer) -> list[Rival]:
     for ending in offer.endings:
         for heir in rivals.list_heirs(offer.listings, ending.listing, offer.stored):
             has_the_offer = offer.stored is not None and rivals.has_price_of(heir, offer.stored)
-            if has_the_offer or ending.reason not in AWAITING_SHOP:
+            if has_the_offer or not offer.awaiting_reason:
                 heirs.add(heir.source_id)
     return [listing for listing in offer.listings if listing.source_id in heirs]
 
@@ -236,7 +243,8 @@ def _end(
     changes = OfferChanges(merchant, {wine_id: wines[wine_id].name_in_events for wine_id, _ in stored}, stored, now)
     for key in sorted(stored):
         at = max((ending.at for ending in offers[key].endings if ending.at), default=None)
-        changes.end(key, _find_last_reason(offers[key], now), at, attributes, is_listed=True)
+        reason = offers[key].awaiting_reason or _find_last_reason(offers[key], now)
+        changes.end(key, reason, at, attributes, is_listed=True)
     changes.write()
     return len(changes.messages)
 

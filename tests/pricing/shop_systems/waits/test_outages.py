@@ -276,6 +276,25 @@ def test_a_wine_does_not_sell_out_while_we_cannot_tell_the_raised_price_of_one_o
     assert (shop.offers()[BOTTLE], mail.outbox, ListWait.objects.filter(is_unanswered=True).count()) == (35, [], 0)
 
 
+@pytest.mark.parametrize("prices_of_others", [(), (60,)])
+def test_an_offer_waits_for_an_unconfirmed_product_when_the_one_that_had_it_sells_out(site, prices_of_others):
+    wine, twin = simple(11, 1, 50), simple(12, 1, 30)
+    others = [simple(13, 1, price) for price in prices_of_others]
+    shop = WooCommerceShop(site, [wine, twin, *others, simple(90, 9, 50)])
+    shop.follow()
+    watch(shop, kind="any")
+    watch(shop, kind="back", person="alice")
+    with shop.failing_list(403):
+        reprice(shop, wine, 55)
+        assert shop.offers()[BOTTLE] == 30
+        twin.variants[0].stock = 0
+        shop.report_product(twin)
+        shop.settle()
+        assert BOTTLE not in shop.offers()
+    shop.check()
+    assert (shop.offers()[BOTTLE], mail.outbox) == (55, [])
+
+
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(3, 25))])
 def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
     chance = Random(seed)
