@@ -101,7 +101,7 @@ class Site:
         self.story, self.errs, self.mistake = story, errs, MISTAKES[story.mistake]
         self.right_answer, self.wrong_answer = self.mistake.answers[story.right], self.mistake.answers[1 - story.right]
         self.days_ago = story.days_apart * len(story.lists)
-        self.emails_of_correction = []
+        self.emails_of_correction, self.all_emails = [], []
 
     def play(self):
         """Returns what the site shows after the correction, and after the next list."""
@@ -189,7 +189,9 @@ class Site:
         """Lets the workers finish. Returns the owners and subjects of the emails that they have sent."""
         mail.outbox = []
         run_pending(delayed=True)
-        return sorted((email.to[0].partition("@")[0], email.subject) for email in mail.outbox)
+        emails = sorted((email.to[0].partition("@")[0], email.subject) for email in mail.outbox)
+        self.all_emails += emails
+        return emails
 
     def _look(self):
         page = reload(self._operator().get("/shops/merchants/mch_1"))
@@ -254,9 +256,11 @@ def find_differences(story):
             if ours[name] != theirs[name]:
                 differences.setdefault(name, (ours[name] - theirs[name], theirs[name] - ours[name]))
 
-    # A correction tells only of targets. With the next list, only a target may be told again or late.
+    # A correction tells only of targets. With the next list, a target may be told again, and true news late.
+    late = {email for email in right.all_emails if corrected.all_emails.count(email) == 1}
+    untargeted = {email for email in corrected.emails if not _has_target(email)} - late
     news = {email for email in corrected.emails_of_correction if not _has_target(email) or "since" in email[1]}
-    news |= {email for email in corrected.emails if not _has_target(email) and email[0] not in dict(right.emails)}
+    news |= {email for email in untargeted if email[0] not in dict(right.emails)}
     met = {name.lower() for name, state in theirs["met"] if state == "fired"} | dict(right.emails).keys()
     news |= {email for email in corrected.emails if _has_target(email) and email[0] not in met}
     if news and not story.loses_lists:
