@@ -11,6 +11,7 @@ import pytest
 from django.core.management import call_command
 from django.db import connection
 
+from pricing.models import CatalogueFile
 from tests.helpers import databases
 from tests.jobs.standalone.project import empty_database
 from tests.released import PREVIOUS_RELEASE, dumps
@@ -24,6 +25,9 @@ SOURCE, COPY = "dumpdata_source", "dumpdata_copy"
 # The IDs of content types and permissions depend on the releases that a database has seen. Django advises this.
 PORTABLE = ["--natural-foreign", "--exclude=contenttypes", "--exclude=auth.permission"]
 OF_MIGRATE = {"auth_permission", "django_content_type", "django_migrations"}
+# Remove after 0.16.0: only 0.15.0 reads these, so no model has them.
+OLD_TABLES = {"pricing_missingrow"}
+OLD_COLUMNS = {"pricing_cataloguefile": ["shrunken", "broken", "late", "lapsing", "lapsing_listings"]}
 TABLES = """
 SELECT relname FROM pg_class
 WHERE relnamespace = current_schema()::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition
@@ -46,6 +50,8 @@ def dump(django_db_setup: None, django_db_blocker: Any, tmp_path_factory: pytest
             call_command("migrate", verbosity=0)
             # The newest offer is in the second partition.
             connection.cursor().execute("UPDATE pricing_specialoffer SET id = nextval('pricing_offer_id_seq')")
+            # Reading older settings fills in their defaults, which a dump then has.
+            CatalogueFile.objects.bulk_update(CatalogueFile.objects.all(), ["settings"])
             call_command("dumpdata", *PORTABLE, output=str(path))
         with databases.connected_to(COPY):
             call_command("loaddata", path, verbosity=0)
@@ -60,12 +66,13 @@ def query(database: str, sql: str) -> list[tuple[Any, ...]]:
 
 def rows_of(database: str, table: str) -> Counter[str]:
     """Returns the rows as JSON, without what a dump changes: parts of seconds, and zeros at the end of numbers."""
-    row = r"regexp_replace((to_jsonb(t) - 'content_type_id')::text, '(:\d\d)\.\d+', '\1', 'g')"
+    left_out = ["content_type_id", *OLD_COLUMNS.get(table, ())]
+    row = rf"regexp_replace((to_jsonb(t) - ARRAY{left_out})::text, '(:\d\d)\.\d+', '\1', 'g')"
     return Counter(json.dumps(json.loads(text)) for (text,) in query(database, f'SELECT {row} FROM "{table}" t'))
 
 
 def test_the_copy_has_every_row_with_its_generated_columns(dump: Path) -> None:
-    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE - {"cellars_rowfacts"}
+    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE - OLD_TABLES - {"cellars_rowfacts"}
     assert [table for table in tables if rows_of(COPY, table) != rows_of(SOURCE, table)] == []
 
 
