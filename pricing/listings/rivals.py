@@ -87,13 +87,13 @@ def competes(rival: Rival, listing: Listing, *, is_row: bool, at: datetime, offe
     """Returns whether a listing on sale may undercut another's new price. Otherwise the new price replaces it."""
     if is_row and has_price_of_row(rival):
         return True
-    return are_two_products(rival, listing) and _is_recent(rival, at) and not _undercuts(rival, offer)
+    return are_two_products(rival, listing) and _is_recent(rival, at) and not undercuts(rival, offer)
 
 
 def list_heirs(rivals: Sequence[Rival], ended: Listing, offer: OfferState | None) -> list[Rival]:
     """Returns the listings that may take over an offer. From a shop system's product, no older copy does."""
     heirs = [rival for rival in rivals if rival.is_on_sale and not _may_be_older_copy(rival, ended)]
-    return [heir for heir in heirs if not _undercuts(heir, offer)] or heirs
+    return [heir for heir in heirs if not undercuts(heir, offer)] or heirs
 
 
 def has_price_of_row(listing: Rival | Listing) -> bool:
@@ -129,7 +129,7 @@ def _is_recent(rival: Rival, at: datetime) -> bool:
     return rival.has_wait or (is_listed and max(occurred_at, last_list_at) >= at - settings.SOURCE_GRACE_PERIOD)
 
 
-def _undercuts(rival: Rival, offer: OfferState | None) -> bool:
+def undercuts(rival: Rival, offer: OfferState | None) -> bool:
     if offer is None or offer.state == SaleState.OUT_OF_STOCK or rival.price is None:
         return False
     currency, price = offer.asked_price

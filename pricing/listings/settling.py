@@ -4,8 +4,8 @@ The cheapest listing on sale sets the price. Without one, the offer has the stat
 ended last. There are two exceptions:
 
 1. A listing that we no longer believe does not compete. rivals.py says which these are.
-2. While a listing waits for its shop's answer, no other takes over and the offer does not sell out. Otherwise that
-   answer would look like a drop or a return.
+2. While a listing waits for its shop's answer, the offer does not rise, sell out or pass to another. It waits too,
+   since that answer would otherwise look like a drop or a return.
 
 An offer only moves forward in time, so a price that is older than the offer enters just the history, and what the API
 has had since stays. But an offer never keeps a price that its listings have lost: see `_put_in_order`.
@@ -83,6 +83,13 @@ class _Offer(NamedTuple):
         reasons = {listing.reason for listing in self.listings}
         return next((reason for reason in AWAITING_SHOP if reason in reasons), None)
 
+    @property
+    def would_rise(self) -> bool:
+        """Returns whether it has lost its price, and no new one is lower."""
+        repriced = {price.listing.source_id for price in self.prices}
+        listings = [listing for listing in self.listings if listing.source_id in repriced]
+        return self.has_lost_its_price and not any(rivals.undercuts(listing, self.stored) for listing in listings)
+
 
 def lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
     rows = Wine.objects.select_for_update(no_key=True).filter(pk__any_of={id_ for id_ in wine_ids if id_})
@@ -108,6 +115,7 @@ def settle(
     late = [price for price in prices if price.observation.is_late]
     offers = _load_offers(merchant, [price for price in prices if not price.observation.is_late], endings)
     offers = _drop_waiting(merchant, offers)
+    offers = {key: _hold_back_rise(offer) for key, offer in offers.items()}
 
     repriced = {key: offer for key, offer in offers.items() if offer.prices}
     heirs = {key: _list_heirs(offer) for key, offer in offers.items() if not offer.prices}
@@ -146,6 +154,11 @@ def _drop_waiting(merchant: Merchant, offers: dict[WineTerms, _Offer]) -> dict[W
         if any(listing.source_id in unanswered and listing.source_id not in changed for listing in listings):
             waiting.add(key)
     return {key: offer for key, offer in offers.items() if key not in waiting}
+
+
+def _hold_back_rise(offer: _Offer) -> _Offer:
+    """Leaves out new prices that would raise an offer while one of its listings waits. It then ends as unconfirmed."""
+    return offer._replace(prices=[]) if offer.awaiting_reason and offer.would_rise else offer
 
 
 def _choose_cheapest(offers: Mapping[WineTerms, _Offer], now: datetime) -> list[NewPrice]:

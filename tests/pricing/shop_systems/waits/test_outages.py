@@ -295,6 +295,43 @@ def test_an_offer_waits_for_an_unconfirmed_product_when_the_one_that_had_it_sell
     assert (shop.offers()[BOTTLE], mail.outbox) == (55, [])
 
 
+def reprice_behind_a_cache(site, shop, wine, twin, price):
+    """The list has the twin's new price, but not yet the rise that a webhook reports of the wine."""
+    twin.variants[0].regular = Decimal(price)
+    site.in_front = lambda path: Answer(status=403) if "include=" in path else site.answer(path)
+    with shop.cached_list():
+        reprice(shop, wine, 55)
+        shop.check()
+
+
+@pytest.mark.parametrize(
+    ("price", "fate", "offer"), [(70, "stays", 55), (40, "stays", 40), (70, "sells out", 70), (70, "is deleted", 70)]
+)
+def test_an_offer_waits_for_an_unconfirmed_product_when_the_one_that_had_it_rises(site, price, fate, offer):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 50), twin := simple(12, 1, 30), simple(90, 9, 50)])
+    shop.follow()
+    watch(shop, kind="back")
+    reprice_behind_a_cache(site, shop, wine, twin, price)
+    watch(shop, kind="any", person="alice")
+    offered_meanwhile = shop.offers().get(BOTTLE)
+
+    if fate == "sells out":
+        wine.variants[0].stock = 0
+    elif fate == "is deleted":
+        shop.products.remove(wine)
+    shop.pass_minutes(20)
+    shop.check()
+    assert (offered_meanwhile, shop.offers().get(BOTTLE), mail.outbox) == (None, offer, [])
+
+
+def test_a_drop_does_not_wait_for_an_unconfirmed_product(site):
+    shop = WooCommerceShop(site, [wine := simple(11, 1, 50), twin := simple(12, 1, 30), simple(90, 9, 50)])
+    shop.follow()
+    watch(shop, kind="any")
+    reprice_behind_a_cache(site, shop, wine, twin, 25)
+    assert (shop.offers()[BOTTLE], len(mail.outbox)) == (25, 1)
+
+
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(3, 25))])
 def test_rises_and_purchases_send_no_email_however_the_shop_fails(site, seed):
     chance = Random(seed)
