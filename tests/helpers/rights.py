@@ -10,7 +10,6 @@ A test in which the site needs more says why: `@pytest.mark.all_rights("…")`.
 from __future__ import annotations
 
 import os
-import secrets
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -19,7 +18,7 @@ from importlib import import_module
 from inspect import unwrap
 from types import CodeType
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 import psycopg
 from django.conf import settings
@@ -51,7 +50,6 @@ from winecellar.deployment.grants import make_roles
 
 # Roles are the whole server's, so each test process has its own.
 PREFIX = f"wctest_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
-PASSWORD = secrets.token_hex()
 INSUFFICIENT_PRIVILEGE = "42501"
 TESTS_FOLDER = f"{ROOT / 'tests'}{os.sep}"
 PROGRAMS = {"gunicorn": Role.WEB, "run_worker": Role.WORKER, "run_scheduler": Role.WORKER, "run_watchman": Role.WORKER}
@@ -85,10 +83,15 @@ def using_roles_in(name: str) -> Iterator[None]:
         _databases_with_roles.remove(name)
 
 
+def read_password() -> str:
+    """Returns the superuser's password. All roles of the tests have it, since some tasks sign in as another."""
+    return str(connection.settings_dict["PASSWORD"])
+
+
 def _use_roles_in(name: str) -> None:
-    with psycopg.connect(server.url(), autocommit=True) as session:
+    with psycopg.connect(server.url(), autocommit=True, cursor_factory=psycopg.ClientCursor) as session:
         for role in (Role.WEB, Role.WORKER):
-            session.execute(f"ALTER ROLE {role_name(PREFIX, role)} PASSWORD '{PASSWORD}'")
+            session.execute(f"ALTER ROLE {role_name(PREFIX, role)} PASSWORD %s", [read_password() or None])
     _databases_with_roles.add(name)
 
 
@@ -109,7 +112,8 @@ def url_for(command: Sequence[str], url: str) -> str:
     if has_all_rights or not roles or not _has_roles(url):
         return url
     address = parts.netloc.rpartition("@")[2]
-    return parts._replace(netloc=f"{role_name(PREFIX, roles[0])}:{PASSWORD}@{address}").geturl()
+    password = quote(read_password(), safe="")
+    return parts._replace(netloc=f"{role_name(PREFIX, roles[0])}:{password}@{address}").geturl()
 
 
 def _has_roles(url: str) -> bool:
