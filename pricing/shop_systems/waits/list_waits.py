@@ -48,6 +48,11 @@ class FreshAnswer(NamedTuple):
         has_same_words = set(fold(self.title).split()) <= set(fold(title).split())  # a variation adds its options
         return price in self.prices and (price is None or has_same_words)
 
+    @property
+    def agrees_with_absence(self) -> bool:
+        """Returns whether it is not on sale, or is a variation that its product's page lacks."""
+        return self != NO_ANSWER and (None in self.prices or not self.prices)
+
 
 NO_ANSWER = FreshAnswer(frozenset())
 NOT_ON_SALE = FreshAnswer(frozenset([None]))
@@ -147,11 +152,7 @@ def drop_stale_rows(file: CatalogueFile, rows: Sequence[ListedPrice]) -> list[Li
         return list(rows)
     names = {row.source_id: row.system_id or state.page_of(row.source_id) for row in rows}
     waits = load(file.merchant, names.values())
-    return [
-        row
-        for row in rows
-        if _counts(file, waits.get(names[row.source_id]), price_on_sale(row), title=row.listed.title)
-    ]
+    return [row for row in rows if _counts(file, waits.get(names[row.source_id]), row)]
 
 
 def drop_awaited(file: CatalogueFile, missing: Sequence[str]) -> list[str]:
@@ -162,8 +163,12 @@ def drop_awaited(file: CatalogueFile, missing: Sequence[str]) -> list[str]:
     return [source_id for source_id in missing if _counts(file, waits.get(system_ids.get(source_id, "")), None)]
 
 
-def _counts(file: CatalogueFile, wait: ListWait | None, price: Decimal | None, *, title: str = "") -> bool:
-    return wait is None or _outlasts(file, wait) or FreshAnswer.of_wait(wait).agrees_with(price, title)
+def _counts(file: CatalogueFile, wait: ListWait | None, row: ListedPrice | None) -> bool:
+    """Returns whether we believe a list's row, or that it has none."""
+    if wait is None or _outlasts(file, wait):
+        return True
+    answer = FreshAnswer.of_wait(wait)
+    return answer.agrees_with(price_on_sale(row), row.listed.title) if row else answer.agrees_with_absence
 
 
 def _outlasts(file: CatalogueFile, wait: ListWait) -> bool:

@@ -9,7 +9,7 @@ from django.db import connection
 
 from pricing.models import CatalogueSettings, SitemapPage, Wine
 from tests.helpers import cast
-from tests.helpers.model_shops.products import ShopWine, simple, with_sizes
+from tests.helpers.model_shops.products import ShopWine, Variant, simple, with_sizes
 from tests.helpers.model_shops.shop import watch_stock
 from tests.helpers.model_shops.shopify import ShopifyShop
 from tests.helpers.model_shops.woocommerce import WooCommerceShop
@@ -232,6 +232,17 @@ def test_another_size_at_the_same_price_does_not_confirm_the_price_before_a_rise
     reprice(shop, sized, 65)
     shop.settle()
     assert (ShopWine(3) in shop.offers(), shop.offers()[ShopWine(3, 1500)]) == (False, 72)
+
+
+def test_a_product_that_has_lost_its_variations_is_on_sale_as_soon_as_its_page_and_the_list_agree(site):
+    shop = followed(site, "whole list")
+    sized = shop.products[2]
+    with shop.cached_list(), shop.late_webhooks():
+        sized.variants = [Variant(sized.id, Decimal(70))]
+        shop.report_product(sized)
+        shop.check()
+    shop.pass_minutes(5)
+    assert shop.offers() == shop.best_prices()
 
 
 def test_a_shopify_wine_whose_stock_is_not_tracked_does_not_sell_out_and_its_cut_is_emailed(site):
