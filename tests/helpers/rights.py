@@ -10,6 +10,7 @@ A test in which the site needs more says why: `@pytest.mark.all_rights("…")`.
 from __future__ import annotations
 
 import os
+import secrets
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -50,6 +51,7 @@ from winecellar.deployment.grants import make_roles
 
 # Roles are the whole server's, so each test process has its own.
 PREFIX = f"wctest_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
+RANDOM_PASSWORD = secrets.token_hex()
 INSUFFICIENT_PRIVILEGE = "42501"
 TESTS_FOLDER = f"{ROOT / 'tests'}{os.sep}"
 PROGRAMS = {"gunicorn": Role.WEB, "run_worker": Role.WORKER, "run_scheduler": Role.WORKER, "run_watchman": Role.WORKER}
@@ -84,14 +86,14 @@ def using_roles_in(name: str) -> Iterator[None]:
 
 
 def read_password() -> str:
-    """Returns the superuser's password. All roles of the tests have it, since some tasks sign in as another."""
-    return str(connection.settings_dict["PASSWORD"])
+    """Returns the roles' password: the one in DATABASE_URL if it has one, since some tasks sign in as another role."""
+    return str(connection.settings_dict["PASSWORD"] or RANDOM_PASSWORD)
 
 
 def _use_roles_in(name: str) -> None:
     with psycopg.connect(server.url(), autocommit=True, cursor_factory=psycopg.ClientCursor) as session:
         for role in (Role.WEB, Role.WORKER):
-            session.execute(f"ALTER ROLE {role_name(PREFIX, role)} PASSWORD %s", [read_password() or None])
+            session.execute(f"ALTER ROLE {role_name(PREFIX, role)} PASSWORD %s", [read_password()])
     _databases_with_roles.add(name)
 
 
